@@ -12,11 +12,7 @@
 static enum object_type
 type_of(const struct control *c)
 {
-	enum op op = c->r->op;
-	bool config = op == OP_CONFIG_LIST ||
-		      (op >= OP_CONFIG_INSPECT && op <= OP_CONFIG_REMOVE);
-
-	return config ? OBJECT_CONFIG : OBJECT_SECRET;
+	return op_row(c->r->op)->on_configs ? OBJECT_CONFIG : OBJECT_SECRET;
 }
 
 /* ---- reading ------------------------------------------------------------- */

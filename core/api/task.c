@@ -339,8 +339,7 @@ control_logs(const struct control_env *env, const struct request *r,
 {
 	struct control c = { env, r, ret, a };
 
-	check(r->op == OP_STACK_LOGS || r->op == OP_SERVICE_LOGS ||
-	      r->op == OP_TASK_LOGS || r->op == OP_ROUTE_LOGS);
+	check(op_row(r->op)->gathers_logs);
 	*ret_sel = (struct log_selection){ 0 };
 	return select_logs(&c, a, ret_sel);
 }

@@ -120,12 +120,9 @@ static void
 guard_digests(struct control *c)
 {
 	const struct tx *tx = &c->ret->tx;
-	const enum op op = c->r->op;
 	struct err e;
 
-	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
-	     op != OP_SERVICE_UPDATE) ||
-	    params_roll_back(&c->r->params))
+	if (!op_row(c->r->op)->takes_specs || params_roll_back(&c->r->params))
 		return;
 	for (size_t i = 0; i < tx->count; i++) {
 		const struct service *s = tx->ops[i].object;

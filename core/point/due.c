@@ -452,8 +452,7 @@ due_points_before(struct control *c, struct stack_answer *said)
 			? c->r->target
 			: NULL;
 
-	if ((op != OP_STACK_DEPLOY && op != OP_SERVICE_CREATE &&
-	     op != OP_SERVICE_UPDATE) ||
+	if (!op_row(op)->takes_specs ||
 	    str_eq(c->r->params.rollback, "previous"))
 		return;
 	for (size_t i = 0; i < c->ret->tx.count && stack == NULL; i++) {

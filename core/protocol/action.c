@@ -172,15 +172,7 @@ action_is_async(enum op op)
 
 	return row->at == OP_AT_FILES || row->at == OP_AT_UPLOAD ||
 	       row->at == OP_AT_PULL || row->at == OP_AT_SEND ||
-	       op == OP_EXEC_CREATE || op == OP_CONTAINER_ATTACH ||
-	       op == OP_CONTAINER_FORWARD || op == OP_STACK_RUN ||
-	       op == OP_STACK_START || op == OP_STACK_RESTART ||
-	       op == OP_SERVICE_RUN || op == OP_TASK_CREATE ||
-	       op == OP_STACK_RESTORE || op == OP_DRILL_START ||
-	       op == OP_BACKUP_JOB_NEW || op == OP_POINT_CREATE ||
-	       op == OP_VOLUME_MOVE || op == OP_VOLUME_CLONE ||
-	       op == OP_ROLLOUT_UPGRADE || op == OP_ROLLOUT_BACK ||
-	       op == OP_ROLLOUT_REBOOT;
+	       row->starts_work;
 }
 
 const char *

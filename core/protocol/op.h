@@ -338,6 +338,13 @@ struct op_row {
 	bool streams;  /* the answer may last until the client disconnects */
 	bool sees_managers; /* the handler needs control_env's members */
 	bool leaderless;    /* a manager without a leader answers itself */
+	bool starts_work;   /* a success only means that the work has begun */
+	bool takes_specs;   /* the body has new specs of services */
+	bool revises_stack; /* a deployment, or a rollback of any kind */
+	bool removes_services;
+	bool gathers_logs; /* of tasks on any node */
+	bool adds_image;   /* to this host, after its response has begun */
+	bool on_configs;   /* it shares its handler with that for secrets */
 	enum op_parts parts;
 	enum op_about about;
 	/* The members of struct params that it takes, ending with 0; or NULL.

@@ -197,8 +197,7 @@ impact_services(struct assessment *w)
 bool
 impact_is_removal(const struct assessment *w)
 {
-	return w->c->r->op == OP_STACK_REMOVE ||
-	       w->c->r->op == OP_SERVICE_REMOVE;
+	return op_row(w->c->r->op)->removes_services;
 }
 
 /* Our "service update" changes only the fields of its flags. */
@@ -247,9 +246,7 @@ check_turn(struct assessment *w)
 {
 	const struct request *r = w->c->r;
 
-	if (!r->params.asked_ns.set ||
-	    (r->op != OP_STACK_DEPLOY && r->op != OP_STACK_ROLLBACK &&
-	     r->op != OP_STACK_RESTORE))
+	if (!r->params.asked_ns.set || !op_row(r->op)->revises_stack)
 		return;
 	w->kind = IMPACT_WORK;
 	w->is_hint = false;

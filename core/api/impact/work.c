@@ -257,9 +257,7 @@ stack_at_work(enum op op, const struct object *o)
 		return o->made == 0 && task_is_one_off(t)
 			       ? kvs_get(&t->service_labels, STACK_LABEL)
 			       : NULL;
-	return op == OP_STACK_DEPLOY || op == OP_STACK_ROLLBACK ||
-			       op == OP_SERVICE_CREATE ||
-			       op == OP_SERVICE_UPDATE
+	return op_row(op)->takes_specs || op == OP_STACK_ROLLBACK
 		       ? str_or(service_stack((const void *)o), NULL)
 		       : NULL;
 }

@@ -91,9 +91,8 @@ resume_begin(struct node *n, const struct request *q)
 {
 	struct resume *r;
 
-	if ((q->op != OP_SERVICE_LOGS && q->op != OP_TASK_LOGS &&
-	     q->op != OP_STACK_LOGS && q->op != OP_ROUTE_LOGS) ||
-	    n->phase != NODE_MANAGER || state_count(n->state, OBJECT_NODE) == 1)
+	if (!op_row(q->op)->gathers_logs || n->phase != NODE_MANAGER ||
+	    state_count(n->state, OBJECT_NODE) == 1)
 		return q;
 	r = mem_new(sizeof(*r));
 	request_copy(q, &r->arena, &r->request);

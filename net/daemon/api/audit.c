@@ -174,13 +174,6 @@ record(struct daemon *d, const struct audit_record *x, bool is_for_leader,
 		write_to_log(one.v);
 }
 
-static bool
-is_recorded_later(enum op op)
-{
-	return op == OP_IMAGE_LOAD || op == OP_IMAGE_IMPORT ||
-	       op == OP_IMAGE_PULL;
-}
-
 void
 api_audit(struct daemon *d, const struct request *r, int status,
 	  struct bytes answer)
@@ -191,7 +184,7 @@ api_audit(struct daemon *d, const struct request *r, int status,
 	if (status == 202 && (r->params.announce || r->params.warn))
 		return; /* the client will repeat it */
 	if ((status < 400 &&
-	     (is_recorded_later(r->op) || node_is_step_of_run(d->node, r))) ||
+	     (op_row(r->op)->adds_image || node_is_step_of_run(d->node, r))) ||
 	    !action_record(r, status, answer, &a, &x))
 		return;
 	x.object = node_target_name(d->node, r, x.object, &a);
