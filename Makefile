@@ -468,7 +468,7 @@ soak:
 check:
 	@test/check
 times:
-	@test/run --times
+	@test/run --times $(ARGS)
 
 # What needs a kernel of its own, in QEMU: IPVS, ESP, clocks that jump.
 test-vm: deps-test

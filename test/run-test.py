@@ -473,7 +473,9 @@ def test_stages_overlap_unless_they_write_the_same_directory():
 
 def test_computing_has_idle_priority_and_needs_no_room():
     fake_machine()
-    suites("Stage('a', 'chrt -p $$ >a; nice >>a; ./visit a b c', kind=IDLE), "
+    write("session", "[ -e /proc/self/autogroup ] || exit 0\n"
+          """timeout 60 sh -c "until grep -q 'nice $1' /proc/self/autogroup; do sleep .05; done"\n""")
+    suites("Stage('a', 'chrt -p $$ >a; nice >>a; sh session 19 && ./visit a b c && sh session 0', kind=IDLE), "
            "Stage('b', 'chrt -p $$ >b; ./visit b a c'), Stage('c', './visit c a b')")
     sh("test/run")
     has(sh("cat a"), "SCHED_IDLE", "\n19\n")

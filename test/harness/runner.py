@@ -46,13 +46,10 @@ def skips_in(lines: list[str]) -> list[list[str]]:
 
 
 def lower_priority() -> None:
-    """Linux divides the processors between sessions first, so the session needs a low priority,
-    too. The nice value makes /proc/stat count the time separately."""
+    """The nice value makes /proc/stat count the time separately."""
     os.nice(19)
     with contextlib.suppress(OSError):
         os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    with contextlib.suppress(OSError), open("/proc/self/autogroup", "w") as f:
-        f.write("19")
 
 
 class Process:
@@ -67,7 +64,7 @@ class Process:
 
         env = {name: value for name, value in os.environ.items() if name not in NOT_INHERITED}
         self.output, self.offset, self.cpu = tempfile.TemporaryFile("ab+"), 0, 0.0
-        self.has_session = has_session
+        self.has_session, self.is_idle, self.session_nice = has_session, is_idle, 0
         self.child = subprocess.Popen(
             command, shell=True, stdin=stdin, stdout=self.output, stderr=subprocess.STDOUT, bufsize=0,
             env=env | variables, start_new_session=has_session, preexec_fn=prepare)
@@ -89,6 +86,13 @@ class Process:
             new = new[:new.rfind(b"\n") + 1]
         self.offset += len(new)
         return new.decode(errors="replace").splitlines()
+
+    def set_session_nice(self, nice: int) -> None:
+        if self.status is None and nice != self.session_nice:
+            with contextlib.suppress(OSError):
+                with open(f"/proc/{self.child.pid}/autogroup", "w") as f:
+                    f.write(str(nice))
+                self.session_nice = nice
 
     def terminate(self) -> None:
         if self.status is None:
@@ -268,7 +272,7 @@ class Runner:
         self.waiting = sorted(builds, key=lambda job: job.kind is IDLE) + jobs
         self.result_count = len(self.results) + len(runnable)
         try:
-            scheduler.run(self.waiting, self.show_progress)
+            scheduler.run(self.waiting, self.on_poll)
             # Not earlier: a server that ends renews the loop devices, which all tests share.
             while self.servers:
                 self.servers.popitem()[1].close()
@@ -340,6 +344,16 @@ class Runner:
     def note_time(self, name: str, cpu: float = 0) -> None:
         self.spans[name] = self.spans.get(name, (time.time(),))[0], time.time()
         self.cpu[name] += cpu
+
+    def on_poll(self, running: list[Job]) -> None:
+        """Linux divides the processors between sessions first, so an idle job's session needs a low
+        priority, too. It keeps that only while tests need the processors, or other users of the
+        machine could starve it."""
+        nice = 19 if any(job.kind is not IDLE for job in running) else 0
+        for process in self.processes:
+            if process.is_idle:
+                process.set_session_nice(nice)
+        self.show_progress(running)
 
     def show_progress(self, running: list[Job]) -> None:
         if time.time() - self.shown_at >= PROGRESS_S:
