@@ -197,6 +197,11 @@ class Hosts(Stage):
     needs: tuple = ("root",)
     select: object = None  # takes a row of host_tests()
     unknown_share: float = UNKNOWN_SHARE
+    more_builds: dict = dataclasses.field(default_factory=dict)  # by the prefix of tests' names
+
+    def builds_for(self, test: Test) -> tuple[Build, ...]:
+        return *self.builds, *(build for prefix, build in self.more_builds.items()
+                               if test.name.startswith(prefix))
 
     def test(self, row: dict, digest: str) -> Test:
         time = usage.expected(row["name"], self.variant, UNKNOWN_S)

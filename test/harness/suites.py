@@ -41,6 +41,7 @@ GCC, SAN, TSAN = "build/gcc", "build/gcc-san", "build/gcc-tsan"
 # Only this build writes ./swarm. All host tests wait for these two, so they have the normal priority.
 PROGRAM = Build("make", f"{MAKE} build-host", GCC, PATIENT)
 HOST = PROGRAM, Build("make-released", "test/host/released/build", kind=PATIENT)
+TOO_OLD = {"too_old.": Build("make-too-old", "test/host/released/build 0.6.0")}
 UNITS = Build("make-unit", f"{MAKE} build-unit", GCC)
 SAN_PROGRAM = Build("make-san", f"{MAKE} SAN=1 {SAN}/swarm", SAN)
 SAN_UNITS = Build("make-unit-san", f"{MAKE} SAN=1 build-unit", SAN)
@@ -53,9 +54,9 @@ def run_units(directory: str) -> str:
     return f"test/run-unit $(cat {directory}/units)"
 
 
-def distribution(age: str) -> Stage:
-    build = Build("make-" + age, f"test/distributions {age} --build-only")
-    return Stage("glibc-" + age, "test/distributions " + age, (PROGRAM, build), QUIET, needs=("root",))
+def distribution(name: str, age: str) -> Stage:
+    build = Build("make-" + name, f"test/distributions {age} --build-only")
+    return Stage(name, "test/distributions " + age, (PROGRAM, build), QUIET, needs=("root",))
 
 
 def is_in_gate(row):
@@ -90,7 +91,7 @@ GATE = [
     # It boots a kernel with IPVS, which takes up to two minutes.
     Stage("mesh", "test/vm/run ./swarm mesh", (PROGRAM,), GUEST, needs=("root",), reads=VM,
           for_change="" if os.environ.get("BUDGET") == "0" else NETWORKS, has_budget=True),
-    Hosts("host-changed", "./swarm", HOST, for_change=".", has_budget=True),
+    Hosts("host-changed", "./swarm", HOST, for_change=".", has_budget=True, more_builds=TOO_OLD),
 ]
 
 # Regression tests with fixed seeds. With TEST_LONG, unit tests check their time limits.
@@ -98,15 +99,16 @@ LONG_TESTS = [
     Units("unit-long", run_units(GCC), (UNITS,), QUIET, variables=LONG, variant="long:",
           mentions=SCALED),
     Stage("sim-planted", f"{MAKE} sim-planted", (), IDLE, GCC, reads=SIM),
-    Hosts("host-long", "./swarm", HOST, variables=LONG, unknown_share=0.2, select=is_in_long),
+    Hosts("host-long", "./swarm", HOST, variables=LONG, unknown_share=0.2, more_builds=TOO_OLD,
+          select=is_in_long),
     PreviousHosts("previous", "./swarm", HOST, needs=("root", "history"), select=is_in_gate),
 ]
 
 # Other builds, kernels and processors.
 PLATFORMS = [
     Stage("build-clang", f"{MAKE} CC=clang build/clang/swarm", (), IDLE, counts="checks", reads=PRODUCT),
-    distribution("old"),
-    distribution("new"),
+    distribution("glibc-old", "old"),
+    distribution("glibc-new", "new"),
     Stage("lint-all", f"{MAKE} lint && python3 -B -m doctest test/bench/results.py && "
           "test/man.sh && test/lint-test.sh", (PROGRAM,), IDLE, GCC, counts="checks", variables=LONG),
     Units("unit-san", run_units(SAN), (SAN_UNITS,), QUIET, variables=LONG, variant="san:"),
