@@ -12,7 +12,7 @@
 #include "core/model/proxy/public_dns.h"
 #include "core/model/receiver.h"
 #include "core/model/settings.h"
-#include "test/unit/core/manager/cluster.h"
+#include "test/unit/core/manager/networks.h"
 
 #define DAY_NS (24 * 3600 * NS_PER_S)
 #define NONE ""
@@ -119,12 +119,11 @@ add_public_node(struct cluster_test *c)
 }
 
 static void
-upgrade_and_encrypt(struct cluster_test *c, const char *id)
+encrypt_on(struct cluster_test *c, const char *id)
 {
 	struct node_object *n =
 		object_clone(state_get(c->state, OBJECT_NODE, id));
 
-	n->description.engine.version = "0.6.0";
 	n->esp_epoch = 1;
 	ct_put(c, n, TX_ANY);
 }
@@ -148,6 +147,7 @@ T(traffic_from_a_public_address_must_be_encrypted)
 	struct cluster *to;
 
 	run_shop(&c, NULL, NULL);
+	nt_ingress(&c);
 	EQ_STR(said(&c, "encryption"), NONE);
 	add_public_node(&c);
 	SAYS(&c, "encryption", "swarm update --encryption on");
@@ -155,9 +155,9 @@ T(traffic_from_a_public_address_must_be_encrypted)
 	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
 				   "swarm.encryption", "auto");
 	ct_put(&c, to, TX_ANY);
-	SAYS(&c, "encryption", "encrypting hosts drop -> Upgrade it");
-	upgrade_and_encrypt(&c, "node1");
-	upgrade_and_encrypt(&c, "node2");
+	SAYS(&c, "encryption", "encrypting hosts drop -> Run \"swarm doctor\"");
+	encrypt_on(&c, "node1");
+	encrypt_on(&c, "node2");
 	EQ_STR(said(&c, "encryption"), NONE);
 	add_route_to_host(&c, "secure", ROUTE_HTTPS);
 	EQ_STR(said(&c, "encryption"), NONE);
