@@ -158,7 +158,8 @@ print_sums(struct cli *cli, const json_t *df, const char *format)
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	for (size_t i = 0; i < ARRAY_LEN(u); i++)
 		add_usage(&t, &u[i]);
-	add_usage(&t, &logs);
+	if (tree_get(df, "Logs") != NULL) /* not in Docker's response */
+		add_usage(&t, &logs);
 	rc = table_print(&t, format, false);
 	table_fini(&t);
 	return rc;
