@@ -29,7 +29,6 @@ BRIDGE = "swarm-test"
 NET = "10.9.0."
 DIE = ctypes.CDLL(None).prctl  # loaded before any fork
 SLOW = 3 if SANITIZED or EMULATED else 1   # factor for time limits
-WITHOUT_ANSWER_TIMEOUT = "0.1.0", "0.2.0", "0.3.0"
 
 # A host's first process. It ignores SIGCHLD, so that orphans are reaped.
 HOLD = """
@@ -65,6 +64,7 @@ def cgroups_of(tasks):
 
 class Host(Node):
     """A simulated host. Node's methods work while it is running."""
+    client = SWARM  # the program that swarm() runs
 
     # pylint: disable=super-init-not-called
     def __init__(self, cluster, number, args=()):
@@ -249,9 +249,11 @@ class Host(Node):
 
     # ---- the cluster as this host reports it ----
 
+    def swarm(self, *args, **kw):
+        return self.command([self.client, "-H", self.host, *args], **kw)
+
     def init(self, *flags):
-        if "TEST_PATIENT" in os.environ and {"--answer-timeout", "--restore"}.isdisjoint(flags) and \
-                self.ask("GET", "/version").json()["Version"] not in WITHOUT_ANSWER_TIMEOUT:
+        if "TEST_PATIENT" in os.environ and {"--answer-timeout", "--restore"}.isdisjoint(flags):
             flags = "--answer-timeout", PATIENCE, *flags
         self.swarm("init", "--advertise-addr", "eth0", *flags)
         return self.know()

@@ -1,19 +1,18 @@
-"""releases.py - the programs of earlier releases, for tests of mixed clusters."""
+"""releases.py - the programs of released versions, for tests of mixed clusters."""
 import os
 import shutil
 
 from node import REPO, SWARM, Skipped, wait_for
 
-ALL = "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"
-OLDEST, OLD, LAST, NOW = ALL[0], ALL[1], ALL[-1], None
+LAST, NOW = "0.7.0", None
 
 
 def program(version):
-    """Returns the path of a released program. The gate builds only the last two."""
+    """Returns the path of a released program."""
     path = os.path.join(REPO, "build/released", version, "swarm")
     if not os.access(path, os.X_OK):
         raise Skipped("history", f"release {version} is not built: test/host/released/"
-                      "build does that, from the git history")
+                      f"build {version} does that, from the git history")
     return path
 
 
@@ -24,17 +23,18 @@ def boot(c, version):
     return h.boot()
 
 
+def wait_known(c, host):
+    version = host.command([host.program, "--version"]).split()[2].rstrip(",")
+    wait_for(f"the leader knows the release of {host.name}", lambda:
+             c.leader().node(host)["Description"]["Engine"]["EngineVersion"] == version)
+
+
 def change(c, host, version=None):
     """Restarts the daemon with another release, or the program under test."""
     host.stop()
     host.program = program(version) if version else SWARM
     host.start()
-
-    def is_known():
-        engine = c.leader().node(host)["Description"]["Engine"]
-        shown = engine["EngineVersion"]
-        return shown == version if version else shown not in ALL
-    wait_for(f"the leader knows the release of {host.name}", is_known)
+    wait_known(c, host)
     c.wait_ready()
 
 
@@ -46,15 +46,6 @@ def cluster(c, managers, workers=()):
     for i, h in enumerate(c.hosts[1:], 1):
         h.join(m, "manager" if i < len(managers) else "worker")
     c.wait_ready()
-    return m
-
-
-def upgraded(c, managers=1):
-    """Starts a cluster that still admits managers of earlier releases. A new
-    cluster of this release does not."""
-    m = cluster(c, [OLDEST] * managers)
-    for h in c.hosts:
-        change(c, h)
     return m
 
 

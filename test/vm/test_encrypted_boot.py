@@ -73,11 +73,11 @@ def test_boots_without_a_leader():
         check(associations(a) & associations(b) == shared, "the leader has changed the pair")
 
 
-def test_boots_in_a_cluster_with_0_6_0():
-    """A host of 0.6.0 is reached after a boot of all hosts without a leader, as it
-    was before. With a leader, no association is created a second time."""
+def test_boots_in_a_cluster_with_the_last_release():
+    """A host of the last release is reached after a boot of all hosts without a leader.
+    With a leader, no association is created a second time."""
     with Cluster() as c:
-        m, new, old = lose_the_leader(c, [None, "0.6.0"])
+        m, new, old = lose_the_leader(c, [None, releases.LAST])
         reboot(new, old)
         check_connected(new, old, "a boot of both hosts")
         m.boot()

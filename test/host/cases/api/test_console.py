@@ -491,7 +491,7 @@ def test_it_outlasts_its_leader_beside_old_and_full_hosts():
                  "sh", "-c", r"busybox printf '%s\n' '--> &lt; <?xml 한글 (a+'; sleep 999")
         first = m.live("box")[0]["ID"]
         old, full = c.host(boot=False), c.host(size="48m")
-        old.program = releases.program("0.2.0")
+        old.program = releases.program(releases.LAST)
         old.boot().join(m)
         full.join(m)
         m.swarm("service", "create", "--name", "all", "--mode", "global", "swarm/whoami")
@@ -513,7 +513,7 @@ def test_it_outlasts_its_leader_beside_old_and_full_hosts():
             act(b, "Restart", "swarm service update --force box")
             check(m.swarm("ps").count("box.") == 2, m.swarm("ps"))
             for view, *words in (("services/all", "4/4", "Processor"),
-                                 ("hosts/" + old.name, "0.2.0"), ("volumes", "No volumes"),
+                                 ("hosts/" + old.name, releases.LAST), ("volumes", "No volumes"),
                                  ("routes", "No routes"), ("events", "service update")):
                 visit(b, view, *words)
             next(h for h in c.hosts[:3] if h not in (leader, m)).power_off()

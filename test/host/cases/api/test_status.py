@@ -5,7 +5,6 @@ import re
 import time
 
 import data
-import releases
 import routes
 from acme import HERE
 from browser import Browser
@@ -51,16 +50,6 @@ def test_a_row_follows_its_application():
         check(n.swarm("status", "shop", "--format", "{{.Application.State}}") == "stopped\n", rows(n))
         check_in("is not deployed", n.swarm("status", "blog", ok=False))
         check_in("not both", n.swarm("status", "shop", "-p", "blog", ok=False))
-
-
-@long
-def test_a_daemon_of_an_earlier_release_gets_the_list_of_stacks():
-    with Cluster() as c:
-        m = releases.boot(c, "0.6.0")
-        m.init()
-        deploy(m, "shop", {"services": {"web": {"image": "swarm/whoami"}}})
-        check(m.swarm("status").split()[:4] == "NAME SERVICES shop 1".split(), "the list")
-        check_in("If a host dies", m.swarm("status", "shop"))
 
 
 def look(b, name):

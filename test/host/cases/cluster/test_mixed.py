@@ -1,4 +1,4 @@
-"""A cluster during an upgrade: some hosts still run a released program."""
+"""A cluster during an upgrade: some hosts still run the last release."""
 import os
 import shutil
 
@@ -9,6 +9,7 @@ import releases
 from cluster import NET, Cluster
 from net import overlay, reaches, resolve
 from node import SWARM, check, check_in, long, real_timeouts, wait_for
+from releases import LAST, NOW
 from rollouts import OwnCluster
 
 
@@ -48,51 +49,33 @@ def check_works(c):
                      lambda h=h: not h.supervisors())
 
 
-def images(c, old):
-    """An image that was loaded on a host of this version runs on all hosts but
-    those in old, which cannot get images from others."""
+def images(c):
+    """An image that was loaded on a host of this version runs on all hosts."""
     image, m, last = registry.Image(), c.hosts[0], c.hosts[-1]
     path = os.path.join(c.dir, "image.tar")
     image.save(path)
     last.swarm("image", "load", "-i", path)
-    for i, h in enumerate(c.hosts):
-        if i not in old:
-            m.create("--name", h.name, "--constraint", f"node.id=={h.id}",
-                     "--stop-grace-period", "1s", image.ref)
-            m.swarm("service", "rm", h.name)
+    for h in c.hosts:
+        m.create("--name", h.name, "--constraint", f"node.id=={h.id}",
+                 "--stop-grace-period", "1s", image.ref)
+        m.swarm("service", "rm", h.name)
     wait_for("no task is left", lambda: not m.tasks())
 
 
-def try_with(version, old):
-    """old has the numbers of the hosts with the released program."""
-    program = releases.program(version)
+def try_with(manager, *workers):
     with Cluster() as c:
-        for i in range(3):
-            h = c.host(boot=False)
-            if i in old:
-                h.program = program
-            h.boot()
-        c.hosts[0].init()
-        for h in c.hosts[1:]:
-            h.join(c.hosts[0])
-        c.wait_ready()
-        images(c, old if version == "0.1.0" else ())
+        releases.cluster(c, [manager], workers)
+        images(c)
         check_works(c)
 
 
-def upgrade_from(version):
+@long
+@real_timeouts
+def test_an_upgrade_from_the_last_release():
     """Three managers and a worker are upgraded in turn. The cluster accepts
     changes at each step, and no container is restarted."""
-    program = releases.program(version)
     with Cluster() as c:
-        for _ in range(4):
-            h = c.host(boot=False)
-            h.program = program
-            h.boot()
-        m = c.hosts[0].init()
-        for h in c.hosts[1:]:
-            h.join(m, "worker" if h is c.hosts[3] else "manager")
-        c.wait_ready()
+        m = releases.cluster(c, [LAST] * 3, [LAST])
         m.create("--name", "stays", "--mode", "global", "-p", "8081:80",
                  "swarm/whoami", wait=False)
         m.wait_running("stays", 4)
@@ -111,113 +94,22 @@ def upgrade_from(version):
 
 
 @long
-def test_a_worker_of_0_1():
-    try_with("0.1.0", {1})
+def test_a_worker_of_the_last_release():
+    try_with(NOW, LAST, NOW)
 
 
 @long
-def test_a_worker_of_0_2():
-    try_with("0.2.0", {1})
-
-
-@long
-def test_a_worker_of_0_3():
-    try_with("0.3.0", {1})
-
-
-@long
-def test_a_worker_of_0_4():
-    try_with("0.4.0", {1})
-
-
-@long
-def test_a_worker_of_0_5():
-    try_with("0.5.0", {1})
-
-
-@long
-def test_a_worker_of_0_6():
-    try_with("0.6.0", {1})
-
-
-@long
-def test_a_manager_of_0_1():
+def test_a_manager_of_the_last_release():
     """With workers of both versions."""
-    try_with("0.1.0", {0, 1})
+    try_with(LAST, LAST, NOW)
 
 
-@long
-def test_a_manager_of_0_2():
-    """With workers of both versions."""
-    try_with("0.2.0", {0, 1})
-
-
-@long
-def test_a_manager_of_0_3():
-    """With workers of both versions."""
-    try_with("0.3.0", {0, 1})
-
-
-@long
-def test_a_manager_of_0_4():
-    """With workers of both versions."""
-    try_with("0.4.0", {0, 1})
-
-
-@long
-def test_a_manager_of_0_5():
-    """With workers of both versions."""
-    try_with("0.5.0", {0, 1})
-
-
-@long
-def test_a_manager_of_0_6():
-    """With workers of both versions."""
-    try_with("0.6.0", {0, 1})
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_1():
-    upgrade_from("0.1.0")
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_2():
-    upgrade_from("0.2.0")
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_3():
-    upgrade_from("0.3.0")
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_4():
-    upgrade_from("0.4.0")
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_5():
-    upgrade_from("0.5.0")
-
-
-@long
-@real_timeouts
-def test_an_upgrade_from_0_6():
-    upgrade_from("0.6.0")
-
-
-def topics_with(version, old):
+def topics_with(old):
     """Orders and reports of each topic pass between a leader and a worker.
-    The host with the number old has that release."""
+    The host with the number old has the last release."""
     with OwnCluster() as c:
         m, w = c.host(boot=False), c.host(boot=False)
-        shutil.copy(releases.program(version), c.hosts[old].program)
+        shutil.copy(releases.program(LAST), c.hosts[old].program)
         m.boot().init()
         w.boot().join(m)
         c.wait_ready()
@@ -238,40 +130,10 @@ def topics_with(version, old):
 
 
 @long
-def test_topics_with_a_leader_of_0_3():
-    topics_with("0.3.0", 0)
+def test_topics_with_a_leader_of_the_last_release():
+    topics_with(0)
 
 
 @long
-def test_topics_with_a_worker_of_0_3():
-    topics_with("0.3.0", 1)
-
-
-@long
-def test_topics_with_a_leader_of_0_4():
-    topics_with("0.4.0", 0)
-
-
-@long
-def test_topics_with_a_leader_of_0_5():
-    topics_with("0.5.0", 0)
-
-
-@long
-def test_topics_with_a_leader_of_0_6():
-    topics_with("0.6.0", 0)
-
-
-@long
-def test_topics_with_a_worker_of_0_4():
-    topics_with("0.4.0", 1)
-
-
-@long
-def test_topics_with_a_worker_of_0_5():
-    topics_with("0.5.0", 1)
-
-
-@long
-def test_topics_with_a_worker_of_0_6():
-    topics_with("0.6.0", 1)
+def test_topics_with_a_worker_of_the_last_release():
+    topics_with(1)

@@ -1,13 +1,14 @@
-"""Clusters of all three releases are upgraded while they are in use."""
+"""Clusters of the last release are upgraded while they are in use."""
 import os
 import re
 
 import data
+import frozen
 import net
 import releases
 from cluster import Cluster
 from node import SWARM, Meanwhile, check, check_in, long, real_timeouts, wait_for
-from releases import NOW, OLD, OLDEST
+from releases import LAST, NOW
 
 STACK = f"""
 version: "3.8"
@@ -113,8 +114,7 @@ def begin(c, m):
 def work(c, m, step):
     """Creates, updates and deploys through m."""
     deploy(c, m)
-    if m.program == SWARM:
-        m.swarm("stack", "deploy", "-c", os.path.join(c.dir, "stack.yml"), "s")
+    m.swarm("stack", "deploy", "-c", os.path.join(c.dir, "stack.yml"), "s")
     m.swarm("service", "update", "-d", "--image", data.IMAGE, "loaded")
     m.create("--name", "passing", "--mode", "global", "--stop-signal", "KILL",
              data.IMAGE, "sleep", "1000", wait=False)
@@ -123,11 +123,11 @@ def work(c, m, step):
     m.swarm("service", "rm", "passing")
 
 
-def upgrade(managers, workers, steps):
+def upgrade(*steps):
     """A step has the number of a host, its next release, and the number of the
     manager that leads afterwards."""
     with Cluster() as c:
-        first = releases.cluster(c, managers, workers)
+        first = releases.cluster(c, [LAST] * 3, [LAST])
         begin(c, first)
         before = steady(first)
         with net.Caller(None, c.hosts[3].ip, 8080, 20, timeout=10) as caller:
@@ -139,11 +139,7 @@ def upgrade(managers, workers, steps):
                     lead(c, c.leader())
                 writer.check()
                 lead(c, c.hosts[leads])
-                # 0.2.0 pins loaded images so that 0.1.0 cannot find them.
-                asked = [m for m in (h, *c.hosts) if m in c.hosts[:3] and (
-                    OLDEST not in managers or
-                    m.program != releases.program(OLD))]
-                work(c, asked[0], i)
+                work(c, h if h in c.hosts[:3] else first, i)
                 now = steady(other)
                 check(contains(now, before), (i, before, now))
         check(caller.good and not caller.bad, caller.bad)
@@ -152,83 +148,30 @@ def upgrade(managers, workers, steps):
 @long
 @real_timeouts
 def test_the_leader_first():
-    upgrade([OLDEST] * 3, [OLDEST],
-            [(0, NOW, 0), (1, OLD, 2), (2, NOW, 1), (1, NOW, 2), (3, NOW, 1)])
+    upgrade((0, NOW, 0), (2, NOW, 1), (1, NOW, 2), (3, NOW, 1))
 
 
 @long
 @real_timeouts
 def test_the_workers_first():
-    upgrade([OLDEST, OLD, OLDEST], [OLD],
-            [(3, NOW, 0), (2, NOW, 0), (1, NOW, 2), (0, NOW, 0)])
+    upgrade((3, NOW, 0), (2, NOW, 0), (1, NOW, 2), (0, NOW, 0))
 
 
 @long
 @real_timeouts
 def test_with_a_step_back():
-    upgrade([OLD] * 3, [OLD],
-            [(1, NOW, 1), (3, NOW, 0), (1, OLD, 1), (0, NOW, 0), (2, NOW, 1),
-             (1, NOW, 1)])
+    upgrade((1, NOW, 1), (3, NOW, 0), (1, LAST, 1), (0, NOW, 0), (2, NOW, 1), (1, NOW, 1))
 
 
-def examines_all(m):
-    wait_for("the doctor examines all hosts", lambda:
-             "4 of 4 hosts checked" in m.swarm("doctor", ok=None))
-
-
-@long
-@real_timeouts
-def test_what_an_old_leader_cannot_do_is_refused():
-    with Cluster() as c:
-        old = releases.cluster(c, [OLDEST, NOW, OLDEST], [OLD])
-        new = c.hosts[1]
-        spec = {"Name": "a",
-                "TaskTemplate": {"ContainerSpec": {"Image": "swarm/whoami"}}}
-        private = {"Ports": [{"TargetPort": 80, "HostIP": "127.0.0.1"}]}
-        login = {"X-Registry-Auth": "eyJ1c2VybmFtZSI6ImEifQ=="}
-        lead(c, new)
-        examines_all(new)
-        for hands_over in (False, True):
-            if hands_over:
-                new.swarm("node", "update", "--availability", "drain", new.name)
-                wait_for("it hands over", lambda: c.leader() is not new)
-                old = c.leader()
-            for body, headers, needs in (
-                    ({**spec, "EndpointSpec": private}, None, "0.3.0"),
-                    (spec, login, OLD)):
-                said = new.ask("POST", "/services/create", body, headers).json()
-                check_in(f"needs swarm {needs} on all", said["message"])
-                check_in(old.name, said["message"])
-            check_in(old.name, new.swarm("secret", "create", "s", "-",
-                                         stdin=b"x", ok=False))
-        releases.change(c, c.hosts[3])
-        examines_all(new)
-        check(c.leader() is old, "a drained manager has taken over")
-
-
-@long
-@real_timeouts
-def test_a_worker_that_joins_later_gets_only_what_it_can_run():
-    with Cluster() as c:
-        m = releases.cluster(c, [NOW])
-        m.swarm("secret", "create", "s", "-", stdin=b"x")
-        m.create("--name", "a", "--mode", "global", "--secret", "s",
-                 "swarm/whoami")
-        releases.boot(c, OLDEST).join(m)
-        wait_for("its task says why it waits", lambda:
-                 "older than 0.2.0" in m.swarm("service", "ps", "--no-trunc", "a"))
-        m.swarm("service", "update", "-d", "--label-add", "b=c", "a")
-        releases.change(c, c.hosts[1])
-        m.wait_running("a", 2)
+def loaded_image(c):
+    data.load(c)
 
 
 @long
 @real_timeouts
 def test_an_image_that_the_first_release_loaded():
-    with Cluster() as c:
-        m = releases.cluster(c, [OLDEST], [NOW])
-        data.load(c)
-        releases.change(c, m)
+    with frozen.cluster("0.1.0", loaded_image, workers=1) as (c, _):
+        m = c.hosts[0]
         m.create("--name", "a", "--constraint", "node.role==worker",
                  "--stop-signal", "KILL", data.IMAGE, "sleep", "1000",
                  wait=False)
@@ -245,7 +188,7 @@ def test_an_image_that_the_first_release_loaded():
 @long
 def test_node_ls_tells_builds_apart():
     with Cluster() as c:
-        m = releases.cluster(c, [NOW], [OLD])
+        m = releases.cluster(c, [NOW], [LAST])
         check("+" not in m.swarm("node", "ls"), "there is one build of each")
         build = m.swarm("node", "ls", "--format", "{{.Build}}").split()[0]
         other = c.host(boot=False)

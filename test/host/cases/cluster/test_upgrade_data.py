@@ -1,4 +1,4 @@
-"""Data, its standbys and its backups across an upgrade from a release."""
+"""Data, its standbys and its backups across an upgrade from the last release."""
 import os
 import time
 
@@ -7,10 +7,9 @@ import releases
 from cluster import Cluster
 from data import (compose_file, copies, deploy, home, keeper, load,
                   load_declaring, log, path, put, says, standby, with_standby)
-from node import SWARM, check, check_in, long, of_stack_deploy, real_timeouts
+from node import SWARM, check, long, of_stack_deploy, real_timeouts
 from releases import LAST
 from rollouts import OwnCluster, wait_end
-from test_downgrade import refuses
 
 
 def fill(c):
@@ -49,11 +48,9 @@ def keeps_the_unnamed_volume(c):
     says(m, "before\nafter", "exec", "shop_db", "cat", "/d/rows")
 
 
-def by_hand(version, order):
-    """The stack is unprotected: 0.6.0 fails to back up its image, and earlier releases lack
-    swarm compose. test_origins.py upgrades a protected stack with an uploaded image."""
+def by_hand(order):
     with Cluster() as c:
-        m = releases.cluster(c, [version], [version])
+        m = releases.cluster(c, [LAST], [LAST])
         fill(c)
         running = tasks(m)
         is_protected(c, "old")
@@ -68,36 +65,20 @@ def by_hand(version, order):
         with open(path(m, "then", "word")) as f:
             check(f.read() == "old", "the release's backup is restored")
         keeps_the_unnamed_volume(c)
-        backups.settle(m)
-        refuses(c, m, "0.3.0", max(version, "0.4.0"))
-
-
-@long
-@real_timeouts
-@of_stack_deploy
-def test_the_manager_first():
-    by_hand("0.3.0", [0, 1])
-
-
-@long
-@real_timeouts
-@of_stack_deploy
-def test_the_worker_first():
-    by_hand("0.3.0", [1, 0])
 
 
 @long
 @real_timeouts
 @of_stack_deploy
 def test_the_manager_of_the_last_release_first():
-    by_hand(LAST, [0, 1])
+    by_hand([0, 1])
 
 
 @long
 @real_timeouts
 @of_stack_deploy
 def test_the_worker_of_the_last_release_first():
-    by_hand(LAST, [1, 0])
+    by_hand([1, 0])
 
 
 def test_from_the_last_release():
@@ -127,9 +108,9 @@ def test_from_the_last_release():
 @long
 @of_stack_deploy
 def test_a_rollback_works_until_the_upgrade_is_finished():
-    last = releases.program("0.3.0")
+    last = releases.program(LAST)
     with OwnCluster() as c:
-        m = releases.installed(c, "0.3.0")
+        m = releases.installed(c, LAST)
         fill(c)
         running = tasks(m)
         for step, (word, program) in enumerate(
@@ -138,9 +119,7 @@ def test_a_rollback_works_until_the_upgrade_is_finished():
             c.wait_running(program)
             wait_end(m)
             is_protected(c, str(step))
-        check_in("shop_db.1:/d", m.swarm("volume", "risks", "-qf",
-                                         "lost-with=task"))
-        m.swarm("upgrade", "finish", "--accept-changes")
+        m.swarm("upgrade", "finish")
         is_protected(c, "finished")
         check(tasks(m) == running, "tasks were replaced")
         keeps_the_unnamed_volume(c)

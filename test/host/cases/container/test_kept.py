@@ -4,9 +4,9 @@ import os
 import shutil
 import subprocess
 
+import frozen
 import images
 import registry
-import releases
 from cluster import Cluster, DiskCluster
 from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from test_share import load
@@ -145,18 +145,17 @@ def test_a_locked_manager_that_leaves_keeps_files():
         m.init().create("--name", "web", "swarm/whoami")
 
 
+def container(c):
+    m = c.hosts[0]
+    m.swarm("image", "load", "-i", images.busybox(m.dir))
+    start(m, "notes")
+
+
 @long
 @real_timeouts
 def test_a_container_of_0_2_is_kept():
-    with DiskCluster() as c:
-        m = c.host(boot=False)
-        m.program = releases.program("0.2.0")
-        m.boot().init()
-        m.swarm("image", "load", "-i", images.busybox(m.dir))
-        start(m, "notes")
-        m.stop()
-        m.program = SWARM
-        m.start()
+    with frozen.cluster("0.2.0", container) as (c, _):
+        m = c.hosts[0]
         m.swarm("leave", "--force")
         reboot(m)
         is_kept(m, "notes")

@@ -5,7 +5,6 @@ import re
 import time
 
 import backups
-import releases
 from cluster import Cluster, DiskCluster, run
 from data import (IMAGE, copies, keeper, load, log, path, put, says, standby,
                   standbys, with_standby)
@@ -233,19 +232,3 @@ def test_files_of_a_project_do_not_keep_a_volume_from_its_standby():
         m.deploy("shop", file=c.dir + "/shop/compose.yml")
         standby(c, "shop_small", armed=True)
         standby(c, "shop_large")
-
-
-@long
-@real_timeouts
-def test_a_host_of_0_3_neither_scrubs_nor_takes_a_last_sync():
-    with Cluster() as c:
-        m = releases.cluster(c, [None], ["0.3.0", None])
-        old, new = c.hosts[1:]
-        load(c)
-        keeper(c, "db", *WORKERS, on=old, volume=with_standby("db", "on-loss=standby"))
-        standby(c, "db", armed=True)
-        m.swarm("volume", "move", "db", new.name)
-        log(new, "db", "start stop start")
-        standby(c, "db", time.time(), armed=True)
-        shut_down(m, new, old)
-        check(not standbys(m, "db")[0]["Armed"], "the standby waits for the host")

@@ -6,6 +6,7 @@ import subprocess
 import time
 
 import data
+import frozen
 import images
 import releases
 from cluster import Cluster
@@ -103,9 +104,9 @@ def test_rabbitmq_keeps_a_message_through_a_restart_an_update_and_a_failover():
 
 @long
 @real_timeouts
-def test_rabbitmq_keeps_a_message_through_the_upgrade_from_0_5_and_a_restart():
+def test_rabbitmq_keeps_a_message_through_an_upgrade_and_a_restart():
     with Cluster() as c:
-        m = releases.cluster(c, ["0.5.0"])
+        m = releases.cluster(c, [releases.LAST])
         load(c)
         m.command([m.program, "-H", m.host, "stack", "deploy", "-q", "-c", "-", "shop"],
                   stdin=broker().encode())
@@ -121,20 +122,27 @@ def test_rabbitmq_keeps_a_message_through_the_upgrade_from_0_5_and_a_restart():
         has(m, "for-the-boot")
 
 
+def host_name(m):
+    return m.swarm("exec", "shop_db", "busybox", "hostname")
+
+
+def replica(c):
+    m = c.hosts[0]
+    data.load_declaring(c, "/unused")
+    m.swarm("stack", "deploy", "-q", "-c", "-", "shop", stdin=data.compose_file("init: true").encode())
+    return m.live("shop_db")[0]["ID"], host_name(m)
+
+
 @real_timeouts
 def test_a_replica_of_0_5_keeps_its_name_if_the_upgrade_comes_with_a_reboot():
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.5.0"])
-        data.load(c)
-        data.load_declaring(c, "/unused")
-        m.command([m.program, "-H", m.host, "stack", "deploy", "-q", "-c", "-", "shop"],
-                  stdin=data.compose_file("init: true").encode())
-        task = m.live("shop_db")[0]["ID"]
-        before = m.swarm("exec", "shop_db", "busybox", "hostname")
-        m.power_off()
-        m.program = SWARM
-        m.boot()
-        c.wait_ready()
+    with frozen.cluster("0.5.0", replica) as (c, (task, before)):
+        m = c.hosts[0]
         wait_for("it runs again", lambda: [t for t in m.live("shop_db") if t["ID"] != task])
         m.wait_running("shop_db")
-        check(m.swarm("exec", "shop_db", "busybox", "hostname") == before, "the name changed")
+        check(host_name(m) == before, "the reboot changed the name")
+        m.swarm("stack", "restart", "--stack", "shop")
+        check(host_name(m) == before, "a restart changed the name")
+        m.swarm("service", "scale", "shop_db=0")
+        wait_for("its tasks are gone", lambda: not m.tasks("shop_db"))
+        m.swarm("service", "scale", "shop_db=1")
+        check(host_name(m) == before, "scaling changed the name")

@@ -125,21 +125,28 @@ def test_copies_of_a_protected_stack_in_stack_mode_find_their_data():
         shop.swarm("backup", "drill", "shop")
 
 
+def replicas_survive(c, upgrade):
+    """upgrade() restarts the daemons with the program under test."""
+    m = c.hosts[0]
+    prepare(c)
+    shop = Shop(c, "shop")
+    shop.program = m.client
+    shop.change(DEPLOYING[0], PROTECTED)
+    shop.write()
+    running = m.live("shop_db")[0]["ID"]
+    upgrade()
+    shop.program = m.client
+    wait_for("the volumes are kept", lambda: m.swarm("volume", "ls").count("shop_db.1.") >= 2)
+    check(m.live("shop_db")[0]["ID"] == running, "the task was replaced")
+    m.swarm("kill", "shop_db")
+    wait_for("another task runs", lambda: any(t["ID"] != running for t in m.live("shop_db")))
+    shop.check_data("after a crash")
+    shop.change(DEPLOYING[2], PROTECTED)
+    shop.check_data("after an update")
+
+
 @long
 def test_replicas_of_the_last_release_keep_their_names_and_data():
     with Cluster() as c:
-        m = releases.cluster(c, [releases.LAST], [releases.LAST])
-        prepare(c)
-        shop = Shop(c, "shop")
-        shop.change(DEPLOYING[0], PROTECTED)
-        shop.write()
-        running = m.live("shop_db")[0]["ID"]
-        for host in c.hosts:
-            releases.change(c, host)
-        wait_for("the volumes are kept", lambda: m.swarm("volume", "ls").count("shop_db.1.") >= 2)
-        check(m.live("shop_db")[0]["ID"] == running, "the task was replaced")
-        m.swarm("kill", "shop_db")
-        wait_for("another task runs", lambda: any(t["ID"] != running for t in m.live("shop_db")))
-        shop.check_data("after a crash")
-        shop.change(DEPLOYING[2], PROTECTED)
-        shop.check_data("after an update")
+        releases.cluster(c, [releases.LAST], [releases.LAST])
+        replicas_survive(c, lambda: [releases.change(c, host) for host in c.hosts])

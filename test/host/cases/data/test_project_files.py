@@ -4,12 +4,16 @@ import os
 import shutil
 import subprocess
 
-import releases
+import frozen
 from cluster import Cluster
-from node import SWARM, check, check_in, long, real_timeouts
+from data import load, says
+from node import check, check_in, long, real_timeouts
+from project import Project, own_disks
 from remedies import by_hand, follows
-from test_large_files import live, noise
+from test_large_files import live
 from test_up import mount_types, service, sh, shop, write
+
+LARGE = "too large for a secret, but small in an archive\n" * 25000
 
 
 def test_files_follow_the_project_and_a_conflict_offers_choices():
@@ -76,26 +80,42 @@ def test_a_fresh_checkout_deletes_only_what_git_has_tracked():
         check(sh(p, "web", "ls /www").split() == ["a.jpg", "old", "page"], "the rollback")
 
 
+def checkout(c, files):
+    """Returns a project whose client is the program of the first host."""
+    own_disks(c)
+    p = Project("shop", files, c.hosts[0])
+    p.program = c.hosts[0].program
+    return p
+
+
+def wait_web(m):
+    says(m, "is up", "exec", "shop_web", "echo", "is", "up")
+    m.wait_running("shop_web")
+
+
+def git_checkout(c):
+    p = checkout(c, {"www/page": "1", "www/old": "1", "www/a.jpg": "1"})
+    write(p, True, web=service("./www:/www"))
+    git(p, "init")
+    git(p, "add", ".")
+    git(p, "commit", "-m", "first")
+    return p
+
+
+def files_of_a_checkout(c):
+    load(c)
+    up(git_checkout(c))
+
+
 @long
 def test_git_history_decides_about_the_files_of_an_earlier_release():
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.6.0"])
-        p = shop(c, {"www/page": "1", "www/old": "1", "www/a.jpg": "1"})
-        write(p, True, web=service("./www:/www"))
-        git(p, "init")
-        git(p, "add", ".")
-        git(p, "commit", "-m", "first")
-        p.program = m.program
-        up(p)
-        before, p.program = live(m), SWARM
-        up(p)
-        check(live(m) == before, "the new client has replaced the task")
+    with frozen.cluster("0.6.0", files_of_a_checkout) as (c, _):
+        m, p = c.hosts[0], git_checkout(c)
+        wait_web(m)
         p.put(".gitignore", "*.jpg")
         git(p, "add", ".gitignore")
         git(p, "rm", "www/old", "www/a.jpg")
         git(p, "commit", "-m", "second")
-        check_in("would delete files that are missing here: ./www/a.jpg.", up(p, ok=False))
-        releases.change(c, m)
         check_in("deleted: ./www/old;", up(p))
         check(sh(p, "web", "ls /www").split() == ["a.jpg", "page"], "the files")
 
@@ -260,27 +280,34 @@ def test_swarm_compose_mounts_the_real_paths_of_a_project_on_its_host():
         check(mount_types(m, "shop_web") == {"volume"} and sh(p, "web", "cat /d/f") == "rows", "the protection")
 
 
+def project_with_modes(c, film):
+    p = checkout(c, {"small/page": "1", "large/film": LARGE + film, "site/modules/x": "x",
+                     "films/modules/x": LARGE})
+    for path in "small", "large", "large/film":
+        os.chmod(p.path(path), 0o777)
+    write(p, web=service("./small:/small", "./large:/large", "./site:/site:ro", "/site/modules",
+                         "./films:/films:ro", "/films/modules"))
+    return p
+
+
+def files_without_modes(c):
+    load(c)
+    project_with_modes(c, "first").swarm("up")
+
+
 @long
 @real_timeouts
-def test_the_first_deployment_after_an_upgrade_replaces_nothing():
+def test_the_files_of_0_5_get_their_modes_and_then_stay():
     """Release 0.5.0 did not copy the mode 777, and did copy hidden directories."""
-    files = {"small/page": "1", "large/film": noise(1), "site/modules/x": "x", "films/modules/x": noise(1)}
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.5.0"])
-        p = shop(c, files)
-        for path in "small", "large", "large/film":
-            os.chmod(p.path(path), 0o777)
-        write(p, web=service("./small:/small", "./large:/large", "./site:/site:ro", "/site/modules",
-                             "./films:/films:ro", "/films/modules"))
-        p.program = m.program
+    with frozen.cluster("0.5.0", files_without_modes) as (c, _):
+        m, p = c.hosts[0], project_with_modes(c, "first")
+        wait_web(m)
         p.swarm("up")
-        before, p.program = live(m), SWARM
-        releases.change(c, m)
-        for _ in range(2):
-            said = p.swarm("up")
-            check(live(m) == before, said)
-        check_in("./large has permissions that earlier releases did not copy", said)
-        p.put("large/film", noise(2))
+        before = live(m)
+        said = p.swarm("up")
+        check(live(m) == before, said)
+        check(sh(p, "web", "cat /small/page; busybox tail -n 1 /large/film") == "1first", "the files")
+        p.put("large/film", LARGE + "second")
         p.swarm("up")
         check(sh(p, "web", "busybox stat -c %a /large /large/film").split() == ["777"] * 2, "the modes")
         before = live(m)
@@ -288,21 +315,27 @@ def test_the_first_deployment_after_an_upgrade_replaces_nothing():
         check(live(m) == before, "an unchanged project has replaced the task")
 
 
+def plain_directory(c):
+    p = checkout(c, {"conf/main": "1", "conf/upload": "1"})
+    write(p, True, web=service("./conf:/conf"))
+    return p
+
+
+def a_file_added_later(c):
+    load(c)
+    p = plain_directory(c)
+    p.deploy()
+    p.put("conf/later", "2")
+    p.deploy()
+
+
 @long
 @real_timeouts
 def test_a_directory_outside_of_git_deletes_what_it_added_under_0_6():
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.6.0"])
-        p = shop(c, {"conf/main": "1", "conf/upload": "1"})
-        p.program = releases.program("0.6.0")
-        write(p, True, web=service("./conf:/conf"))
-        p.deploy()
-        p.put("conf/later", "2")
-        p.deploy()
-        p.program = SWARM
-        releases.change(c, m)
-        m.swarm("upgrade", "finish", ok=None)
-        os.remove(p.path("conf/later"))
+    with frozen.cluster("0.6.0", a_file_added_later) as (c, _):
+        p = plain_directory(c)
+        wait_web(c.hosts[0])
+        check(sh(p, "web", "ls /conf").split() == ["later", "main", "upload"], "the files")
         p.deploy()
         check(sh(p, "web", "ls /conf").split() == ["main", "upload"], "the addition is deleted")
         os.remove(p.path("conf/upload"))

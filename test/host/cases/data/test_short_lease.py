@@ -2,7 +2,6 @@
 import os
 import time
 
-import releases
 from cluster import Cluster
 from data import home, load, path, standby
 from node import check, in_time, long, real_timeouts, timed, wait_for
@@ -111,20 +110,3 @@ def check_lease_is_long(c, on, *labels):
 def test_an_explicit_lease_is_not_shortened():
     with Cluster(managers=1, workers=2) as c:
         check_lease_is_long(c, c.hosts[1], "lease=15s")
-
-
-@long
-@real_timeouts
-def test_a_node_of_0_6_keeps_all_leases_long():
-    """It has neither the live copy nor the standby."""
-    with Cluster() as c:
-        m = releases.cluster(c, [None], [None, None])
-        old = releases.boot(c, "0.6.0")
-        old.join(m)
-        c.wait_ready()
-        m.swarm("node", "drain", old.name)
-        c.hosts.remove(old)  # only_on() would activate it
-        try:
-            check_lease_is_long(c, c.hosts[1])
-        finally:
-            c.hosts.append(old)

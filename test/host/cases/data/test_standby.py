@@ -515,7 +515,6 @@ def test_a_failover_standby_follows_the_writes_unless_an_interval_is_set():
 
 @long
 def test_a_failover_standby_is_synced_between_two_releases():
-    """The older host ignores hints, and sends none."""
     def deploy_on(host):
         only_on(c, host, lambda: m.deploy(host.name, stdin=json.dumps({
             "x-protect": "failover", "volumes": {"d": {}},
@@ -537,7 +536,7 @@ def test_a_failover_standby_is_synced_between_two_releases():
         deploy_on(m)
         deploy_on(old)
         wait_for("the newer host's standby gets early syncs", lambda: interval(old) < 5, 90)
-        check(interval(m) > 5, "the older host has left its regular interval")
+        wait_for("the older host's standby gets early syncs", lambda: interval(m) < 5, 90)
 
 
 @long

@@ -4,6 +4,7 @@ import re
 import time
 
 import backups
+import frozen
 import releases
 from cluster import Cluster
 from data import (compose_file, deploy, home, keeper, load, load_declaring,
@@ -267,9 +268,39 @@ def test_a_mount_is_removed_after_a_question():
             p.swarm("compose", "down")
 
 
+def anonymous_volume(c):
+    m = c.hosts[0]
+    load_declaring(c, "/d/data")
+    own_disks(c)
+    p = Project("shop", {}, m)
+    p.program = m.program
+    describe(p, db={})
+    p.swarm("compose", "up", "-d")
+    write(m, "orders")
+    return name_of(m)
+
+
+@long
+def test_those_of_0_6_keep_their_names():
+    """That release derived the name from the service's ID."""
+    with frozen.cluster("0.6.0", anonymous_volume) as (c, name):
+        m = c.hosts[0]
+        own_disks(c)
+        p = Project("shop", {}, m)
+        describe(p, db={})
+        has(m, "orders")
+        running = m.wait_running("shop_db")[0]["ID"]
+        p.swarm("compose", "up", "-d")
+        check(m.live("shop_db")[0]["ID"] == running, "the task was replaced")
+        p.swarm("compose", "down")
+        p.swarm("compose", "up", "-d")
+        has(m, "orders")
+        undelete(p, m)
+        check(name_of(m) == name, risks(m))
+
+
 @long
 def test_those_of_the_last_release_keep_their_names():
-    """That release derived the name from the service's ID."""
     with Cluster() as c:
         m = releases.cluster(c, [releases.LAST], [releases.LAST])
         load_declaring(c, "/d/data")

@@ -1,4 +1,5 @@
-"""The storm's shop is upgraded from the last release while it serves."""
+"""The storm's shop is upgraded from the last release, rolled back and upgraded again, while
+it serves."""
 import random
 import shutil
 
@@ -23,6 +24,10 @@ class OldProtectedShop(OldShop):
     is_protected = True
 
 
+def versions(m):
+    return m.swarm("node", "ls", "--format", "{{.EngineVersion}}").split()
+
+
 def upgrade_under_load(kind):
     dice = random.Random(1)
     with kind() as s:
@@ -31,18 +36,18 @@ def upgrade_under_load(kind):
         storm.sql("insert into t values (-1)")
         m.swarm("stack", "point", "create", "shop")
         said = m.swarm("upgrade", "--dry-run", SWARM)
-        check(said.count("Concerns") == said.count("Concerns: stack shop") == 1, said)
+        check("Concerns" not in said, said)
         wait_for("the site answers", visitor.look)
         tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
         writer.pause_s = visitor.pause_s = 0.02
         with writer, visitor:
-            m.swarm("upgrade", "--accept-changes", SWARM, timeout=600)
-            m.swarm("upgrade", "finish", "--accept-changes")
-            count = len(writer.seen)
-            wait_for("more rows", lambda: len(writer.seen) > count + 20)
+            for word, is_old in (SWARM, False), ("rollback", True), (SWARM, False), ("finish", False):
+                m.swarm("upgrade", word, timeout=600)
+                check([v == releases.LAST for v in versions(m)] == [is_old] * 4, (word, versions(m)))
+                count = len(writer.seen)
+                wait_for("more rows", lambda count=count: len(writer.seen) > count + 20)
         print(f"# {len(visitor.seen)} requests and {len(writer.seen)} rows")
         check(all(writer.since(0) + visitor.since(0)) and not writer.losses, "\n".join(s.log))
-        check(releases.LAST not in m.swarm("node", "ls"), "a host has the former release")
         check(tasks == [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)],
               "a task was replaced")
         check_in("shop_db", s.viewer.ssh("service ls"))

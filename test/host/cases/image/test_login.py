@@ -10,7 +10,6 @@ import cluster
 import images
 import mock_registry
 import registry
-import releases
 import test_pull
 from mock_registry import MANIFEST, Mock, descriptor
 from node import Node, check, check_in, in_time, long, processes, real_timeouts, timed, wait_for
@@ -368,31 +367,3 @@ def test_a_login_of_the_whole_swarm():
                                                  ok=False))
         check_in("access denied", leader.swarm("pull", f"{r.host}/box:3",
                                                ok=False))
-
-
-@long
-@real_timeouts
-def test_managers_of_0_1_are_upgraded_first():
-    """They would stop at a log entry that has the login."""
-    with Private() as r, cluster.Cluster() as c:
-        leader = releases.upgraded(c)
-        old = releases.boot(c, releases.OLDEST)
-        old.join(leader, "manager")
-        wait_for("it is a manager", lambda: old.nodes())
-        add = ("registry", "add", "-u", mock_registry.USER, "--password-stdin",
-               r.host)
-        word = mock_registry.PASSWORD.encode()
-        said = leader.swarm(*add, stdin=word, ok=False)
-        check_in("0.2.0 on all managers: first upgrade h2", said)
-        leader.swarm("node", "demote", "h2")
-        wait_for("it is a worker", lambda: leader.node(old)["Spec"]["Role"] ==
-                 "worker" and not leader.node(old).get("ManagerStatus"))
-        wait_for("it works", lambda: r.host in leader.swarm(
-            *add, stdin=word, ok=None))
-        said = leader.swarm("node", "promote", "h2", ok=False)
-        check_in("first upgrade h2", said)
-        late = c.host(boot=False)
-        late.program = old.program
-        late.boot()
-        said = late.join(leader, "manager", ok=False)
-        check_in("first upgrade this node", said)

@@ -1,16 +1,19 @@
 """An image survives the loss of one host and of all hosts, whatever its origin."""
+import io
 import os
 import shutil
 import subprocess
+import tarfile
 import time
 
 import archives
 import backups
+import frozen
 import registry
-import releases
 import routes
-from cluster import Cluster
-from node import SWARM, Node, check, check_exit, check_in, long, real_timeouts, wait_for
+from cluster import Cluster, run
+from data import says
+from node import REPO, SWARM, Node, check, check_exit, check_in, long, real_timeouts, wait_for
 from test_compose import storage_env, write
 from test_share import reachable
 
@@ -136,25 +139,40 @@ def test_each_origin_survives_a_power_cut_and_a_restore():
             sites_answer([new, *more])
 
 
+def tiny_project(c):
+    write(c.dir + "/shop", {"compose.yaml": """services:
+  loaded: {image: "localhost/loaded:1", entrypoint: [/tiny], init: true, restart: always}
+"""})
+    return c.dir + "/shop"
+
+
+def uploaded_image(c):
+    """The image has no busybox, so that its digest is the same on every machine."""
+    m, layer = c.hosts[0], io.BytesIO()
+    run("gcc", "-Os", "-s", "-static", "-nostdlib", "-fno-stack-protector", "-o", c.dir + "/tiny",
+        REPO + "/test/host/released/stores/tiny.c")
+    with tarfile.open(fileobj=layer, mode="w") as tar:
+        tar.add(c.dir + "/tiny", "tiny")
+        registry.add(tar, "page", b"the page")
+    m.swarm("image", "load", stdin=archives.new_save(["localhost/loaded:1"], [layer.getvalue()]))
+    compose(m, tiny_project(c), "up", "-d", program=m.program)
+    image = image_of(m, "loaded")
+    check(image.partition("@")[2] not in ("", id_of(m, "localhost/loaded:1")), image)
+    return image
+
+
 @long
 def test_an_upload_that_0_6_0_deployed_is_backed_up_and_restored():
     """That release names an upload by its manifest, not by its ID."""
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.6.0"])
-        folder = c.dir + "/shop"
-        write(folder, {"compose.yaml": "services:\n" + SERVICE.format(
-            name="loaded", source="image: localhost/loaded:1")})
-        load(m)
-        compose(m, folder, "up", "-d", program=m.program)
-        image, containers = image_of(m, "loaded"), m.swarm("ps", "-q")
-        check(image.partition("@")[2] not in ("", id_of(m, "localhost/loaded:1")), image)
-
-        releases.change(c, m)
+    with frozen.cluster("0.6.0", uploaded_image) as (c, image):
+        m, folder = c.hosts[0], tiny_project(c)
+        says(m, "the page", "exec", "shop_loaded", "/tiny", "/page")
+        containers = m.swarm("ps", "-q")
         compose(m, folder, "up", "-d")
         routes.equal((image_of(m, "loaded"), m.swarm("ps", "-q")), (image, containers))
         new = restore(c, backups.to_directory(c))
         wait_restored(new, ["loaded"])
-        check_in("loaded", compose(new, folder, "exec", "-T", "loaded", "cat", "/www/index.html"))
+        check_in("the page", compose(new, folder, "exec", "-T", "loaded", "/tiny", "/page"))
         new.swarm("backup", "create")
 
 

@@ -10,7 +10,6 @@ import cluster
 import images
 import mock_registry
 import registry
-import releases
 from node import check, check_in, long, real_timeouts, wait_for
 from odd_registry import Odd, tar_of
 
@@ -184,22 +183,3 @@ def test_a_login_goes_to_its_registry_and_the_clusters_helps_out():
         wait_for("none is sent", lambda: "no login was sent" in leader.swarm(
             "service", "ps", "--no-trunc", "web"))
         check(old not in [q.auth for q in b.asked], "b.test has the password")
-
-
-@long
-def test_trust_waits_for_the_upgrade_of_all_hosts():
-    """An older host would ignore it, and an older manager would lose it."""
-    program = releases.program("0.2.0")
-    with cluster.Cluster(managers=1) as c:
-        leader, old = c.hosts[0], c.host(boot=False)
-        old.program = program
-        old.boot()
-        old.join(leader)
-        c.wait_ready()
-        add = ("registry", "add", "--insecure", f"{ADDRESS}:1")
-        check_in("0.3.0 on all nodes: first upgrade h2",
-                 leader.swarm(*add, ok=False))
-        old.swarm("leave")
-        wait_for("it works", lambda: leader.swarm(*add, ok=None) and
-                 "insecure" in leader.swarm("registry", "ls"))
-        check_in("first upgrade", old.join(leader, "manager", ok=False))

@@ -2,7 +2,6 @@
 import os
 
 import net
-import releases
 from cluster import NET, Cluster, run
 from net import CLIENT, Server, reaches, reaches_udp
 from node import check, check_in, long, real_timeouts, wait_for
@@ -162,34 +161,3 @@ def test_services_share_a_port_at_different_addresses():
         c.wait_ready()
         create("e", f"{m.ip}:8080:80")
         serve((None, m.ip, 8080, "e"), *rows)
-
-
-@long
-@real_timeouts
-def test_private_ports_and_an_old_release():
-    """A host of release 0.2.0 that joins later does not open a private port,
-    and gets no task that has one. While it is there, no new one is accepted,
-    nor by a leader of that release."""
-    program = releases.program("0.2.0")
-    with Cluster() as c:
-        m = releases.upgraded(c)
-        m.create("--name", "a", "-p", "127.0.0.1:8080:80", "-p", "8081:80",
-                 "swarm/whoami")
-        m.create("--name", "g", "--mode", "global", "-p",
-                 f"mode=host,published=8082,target=80,allow={CLIENT}",
-                 "swarm/whoami", wait=False)
-        old = c.host(boot=False)
-        old.program = program
-        old.boot()
-        old.join(m)
-        opens(None, old.ip, 8081)
-        is_closed(None, old.ip, 8080)
-        wait_for("the task says why it waits", lambda: "older than 0.3.0" in
-                 m.swarm("service", "ps", "--no-trunc", "g"))
-        private = ("service", "create", "-p", "127.0.0.1:90:80", "swarm/whoami")
-        check_in(f"first upgrade {old.name}", m.swarm(*private, ok=False))
-        check_in("needs swarm 0.3.0", m.swarm("node", "promote", old.name,
-                                              ok=False))
-        old.swarm("leave")
-        old.init()
-        check_in(f"first upgrade {old.name}", old.swarm(*private, ok=False))

@@ -273,7 +273,7 @@ def test_routes_change_on_a_full_disk_and_beside_an_old_host():
             update(m, "--force", "--route-add", "b.test:80,header=X-A:b", "web")
             wait_status(full, "https://b.test")
             requests.check("a full disk")
-            old.program = releases.program("0.2.0")
+            old.program = releases.program(releases.LAST)
             old.boot().join(m)
             update(m, "--force", "--replicas", "3", "web")
             requests.check("an old host")

@@ -6,7 +6,7 @@ import subprocess
 import time
 from ipaddress import ip_address, ip_network
 
-import releases
+import frozen
 import routes
 from acme import HERE, A, Zone
 from cluster import BRIDGE, NET, Cluster, run
@@ -174,32 +174,40 @@ def test_the_proxies_call_from_the_range_that_info_prints():
             p.endswith(".1") and ip_address(p) not in ip_network(subnet) for p in peers()))
 
 
+def proxies(c):
+    return [routes.seen(h, URL)["source"] for h in c.hosts]
+
+
+def routed_service(c):
+    """Returns the addresses from which the proxies call. Their image is too large to keep."""
+    m = routes.prepare(c)
+    routes.app(m, "web", ROUTE, flags=("--constraint", "node.role==manager", "-p", "8080:8000",
+                                       "-p", "mode=host,published=9090,target=9000"))
+    routes.wait_ready(m)
+    trusted = proxies(c)
+    image = m.swarm("image", "inspect", "-f", "{{.Id}}", routes.IMAGE).strip()
+    m.swarm("update", "--proxy-image", "localhost/absent:1", "--proxy-constraint", "node.labels.none==x")
+    for h in c.hosts:
+        wait_for(f"{h} lacks the image", lambda h=h: h.swarm("image", "rm", "-f", image, ok=None) and
+                 image not in h.swarm("image", "ls", "-aq", "--no-trunc"))
+    return trusted
+
+
 @long
 def test_an_upgrade_keeps_the_proxies_address_and_takes_it_from_visitors():
-    def proxies():
-        return [routes.seen(h, URL)["source"] for h in c.hosts]
-
     def source_at(address, port, call=run):
         return json.loads(call("curl", "-gsS", "--noproxy", "*", "--retry", "5", "--retry-all-errors",
                                f"http://{address}:{port}/"))["source"]
 
-    with OwnCluster() as c:
-        m, w = releases.installed(c, "0.6.0"), c.hosts[1]
+    with frozen.cluster("0.6.0", routed_service, workers=1) as (c, trusted):
+        m, w = routes.prepare(c), c.hosts[1]
+        m.swarm("update", "--proxy-constraint", "node.labels.none!=x")
         run("ip", "addr", "add", "2001:db8::fe/64", "dev", BRIDGE, "nodad")
         m.inside("ip", "addr", "add", "2001:db8::1/64", "dev", "eth0", "nodad")
-        routes.app(routes.prepare(c), "web", ROUTE, flags=(
-            "--constraint", "node.role==manager", "-p", "8080:8000",
-            "-p", "mode=host,published=9090,target=9000"))
-        routes.wait_ready(m)
-        trusted, tasks = proxies(), m.supervisors()
-        check(source_at("[2001:db8::1]", 8080) == trusted[0], "0.6.0 had no such fault")
-
-        m.swarm("upgrade", "-d", "--accept-changes", SWARM)
-        c.wait_running(SWARM)
-        wait_end(m)
-        check(m.live("web")[0]["ID"] in tasks, "the application was restarted")
+        for h in c.hosts:
+            routes.wait_status(h, URL)
         check_in("Proxy Source: host", m.swarm("info"))
-        check(proxies() == trusted, (proxies(), trusted))
+        check(proxies(c) == trusted, (proxies(c), trusted))
         for port in 8080, 9090:
             wait_for(f"a visitor of port {port} has another address",
                      lambda port=port: source_at("[2001:db8::1]", port) not in trusted)
@@ -210,7 +218,7 @@ def test_an_upgrade_keeps_the_proxies_address_and_takes_it_from_visitors():
         w.power_off()
         w.boot()
         routes.wait_status(w, URL)
-        check(proxies() == trusted, (proxies(), trusted))
+        check(proxies(c) == trusted, (proxies(c), trusted))
         m.inside("sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1")
         wait_for("the relay avoids an address without ARP",
                  lambda: source_at("[2001:db8::1]", 8080) == trusted[0])

@@ -1,4 +1,4 @@
-"""Today's cluster, driven by the clients of earlier releases and by Docker's."""
+"""Today's cluster, driven by the client of the last release and by Docker's."""
 import json
 import os
 import shlex
@@ -61,16 +61,8 @@ def pipeline(program):
         check(not a.run("service ls -q"), "services are left")
 
 
-def test_a_pipeline_with_the_client_of_0_4():
-    pipeline(releases.program("0.4.0"))
-
-
-def test_a_pipeline_with_the_client_of_0_5():
-    pipeline(releases.program("0.5.0"))
-
-
-def test_a_pipeline_with_the_client_of_0_6():
-    pipeline(releases.program("0.6.0"))
+def test_a_pipeline_with_the_client_of_the_last_release():
+    pipeline(releases.program(releases.LAST))
 
 
 def test_a_pipeline_for_0_4_with_todays_client():
@@ -108,29 +100,27 @@ def test_a_terminal_asks_where_a_script_is_warned():
 
 def test_an_old_client_cannot_end_the_protection():
     with Team() as c:
-        now, last, old = (Client(c, program) for program in (
-            SWARM, releases.program("0.5.0"), releases.program("0.4.0")))
-        docker = Client(c, "docker")
+        now, last, docker = (Client(c, program) for program in (
+            SWARM, releases.program(releases.LAST), "docker"))
         project = shop(**{"x-protect": True, "version": "3.8", "x-swarm-meaning": "compose"})
-        for a in now, old:
+        for a in now, last:
             a.put("compose.yml", project)
             a.run("stack deploy -q")
             check(a.level() == "true", "the protection has ended")
         project["services"]["db"]["volumes"].append("./files:/files")
-        for a in now, last, old, docker:
+        for a in now, last, docker:
             a.put("compose.yml", project)
         now.run("up -q")
         specs = "service inspect -f '{{json .Spec}}' "
         deploy = "stack deploy --resolve-image never -c compose.yml shop"
         before = now.run(specs + "shop_db shop_web")
-        check_in("stack shop is protected", old.run(deploy, 1))
         last.run("up -q")
         check(now.run(specs + "shop_db shop_web") == before, "a service has changed")
         # Docker's client updates the services one by one, in random order, so
         # it may have updated shop_web before the refusal.
         check_in("stack shop is protected", docker.run(deploy, 1))
         check_in(now.run(specs + "shop_db"), before)
-        for a in old, docker:
+        for a in last, docker:
             a.run("service update -d --env-add A=" + a.user.name + " shop_web")
         check(now.level() == "true", "the protection has ended")
 

@@ -3,10 +3,9 @@ import json
 import os
 import urllib.request
 
+import frozen
 import images
-import releases
 import routes
-from cluster import Cluster
 from node import REPO, Skipped, Unix, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 from team import IMAGE, Team, service
@@ -112,14 +111,16 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
         check_in("would not restrict access", m.swarm("run", "-l", "swarm.socket=ro", IMAGE, "true", ok=False))
 
 
+def service_with_the_socket_label(c):
+    c.hosts[0].swarm("service", "create", "-d", "--name", "proxy", "--label", "swarm.socket=read", "swarm/whoami")
+
+
 @long
 @follows("guard-ignored")
 @real_timeouts
 def test_a_label_that_an_earlier_release_took_is_a_problem():
-    with Cluster() as c:
-        m = releases.cluster(c, ["0.4.0"], [])
-        m.swarm("service", "create", "-d", "--name", "proxy", "--label", "swarm.socket=read", "swarm/whoami")
-        releases.change(c, m)
+    with frozen.cluster("0.4.0", service_with_the_socket_label) as (c, _):
+        m = c.hosts[0]
         m.swarm("service", "scale", "-d", "proxy=2")
         with by_hand(m, "guard-ignored", "fix the label"):
             m.swarm("service", "update", "-d", "--container-label-add", "swarm.socket=read", "proxy")

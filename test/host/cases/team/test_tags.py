@@ -3,9 +3,9 @@ import json
 import os
 
 import archives
+import frozen
 import registry
-import releases
-from cluster import Cluster
+from data import says
 from node import check, check_in, long, of_stack_deploy, real_timeouts, wait_for
 from team import IMAGE, Team, image, service, tar
 from test_share import reachable
@@ -90,24 +90,28 @@ def test_a_load_counts_for_the_stacks_that_its_user_had():
         check((version(c), version(c, "bank")) == ("ci", ""), "a stack has the other image")
 
 
+def deploy_at(host, word=None):
+    """The task stays on one host, which has each image that it has run."""
+    project = {"services": {"web": service(deploy={"placement": {"constraints": ["node.hostname==h1"]}})}}
+    if word:
+        host.swarm("image", "load", stdin=image(IMAGE, word))
+    host.swarm("stack", "deploy", "--archive", "-", "shop", stdin=tar({"compose.yaml": json.dumps(project)}))
+    return version(host.cluster)
+
+
+def stale_tag(c):
+    deploy_at(c.hosts[0], "first")
+    deploy_at(c.hosts[1], "second")
+
+
 @long
 @real_timeouts
 def test_an_upgraded_cluster_keeps_what_it_runs():
-    def ships(host, word=None):
-        if word:
-            host.swarm("image", "load", stdin=image(IMAGE, word))
-        host.swarm("stack", "deploy", "--archive", "-", "shop", stdin=tar({"compose.yaml": json.dumps(SHOP)}))
-        return version(c)
-
-    with Cluster() as c:
-        releases.cluster(c, ["0.4.0"] * 3, [])
-        ships(c.hosts[0], "first")
-        ships(c.hosts[1], "second")
-        for h in c.hosts:
-            releases.change(c, h)
-        check([ships(h) for h in c.hosts] == ["second"] * 3, "a manager's stale tag was deployed")
-        ships(c.hosts[0], "first")
-        check(ships(c.hosts[1]) == "first", "a new load of the earlier image does not count")
+    with frozen.cluster("0.4.0", stale_tag, managers=3) as (c, _):
+        says(c.hosts[0], "second", "exec", "shop_web", "cat", "/version")
+        check([deploy_at(h) for h in c.hosts] == ["second"] * 3, "a manager's stale tag was deployed")
+        deploy_at(c.hosts[0], "first")
+        check(deploy_at(c.hosts[1]) == "first", "a new load of the earlier image does not count")
 
 
 @long
