@@ -16,6 +16,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/feature.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/protocol/http_text.h"
@@ -614,16 +615,20 @@ control_request(const struct control_env *env, const struct request *r,
 	struct arena a;
 	struct control c = { env, r, ret, &a };
 	void (*run)(struct control * c);
+	struct err e;
 
 	check((size_t)r->op < ARRAY_LEN(handlers));
 	run = handlers[r->op];
 	if (run == NULL)
 		run = feature_handler(r->op)->run;
 	arena_init(&a);
-	if (env->state != NULL || !needs_state(op_row(r->op)))
-		run(&c);
-	else
+	if (env->state == NULL && needs_state(op_row(r->op)))
 		control_error(ret, 503, NOT_A_MANAGER);
+	else if (env->state != NULL && op_has_receipt(r->op) &&
+		 upgrade_check(env->state, op_row(r->op)->since, &e) < 0)
+		control_error(ret, 503, "%s", e.msg);
+	else
+		run(&c);
 	check(ret->status != 0);
 	if (ret->propose) {
 		check(op_has_receipt(r->op));

@@ -10,10 +10,8 @@
 #include "core/base/str.h"
 
 static const char *const names[] = {
-	[RELEASE_0_1] = "0.1.0", [RELEASE_0_2] = "0.2.0",
-	[RELEASE_0_3] = "0.3.0", [RELEASE_0_4] = "0.4.0",
-	[RELEASE_0_5] = "0.5.0", [RELEASE_0_6] = "0.6.0",
-	[RELEASE_0_7] = "0.7.0", [RELEASE_0_8] = "0.8.0",
+	NULL,	 "0.1.0", "0.2.0", "0.3.0", "0.4.0",
+	"0.5.0", "0.6.0", "0.7.0", "0.8.0",
 };
 _Static_assert(ARRAY_LEN(names) == RELEASE_THIS + 1, "a release has no name");
 
@@ -22,8 +20,7 @@ release_of_version(const char *version)
 {
 	enum swarm_release r = RELEASE_THIS;
 
-	while (r > RELEASE_0_1 &&
-	       str_cmp_natural(str_or(version, ""), names[r]) < 0)
+	while (r > 1 && str_cmp_natural(str_or(version, ""), names[r]) < 0)
 		r--;
 	return r;
 }
@@ -31,7 +28,7 @@ release_of_version(const char *version)
 const char *
 release_name(enum swarm_release r)
 {
-	check(r <= RELEASE_THIS);
+	check(r > 0 && r <= RELEASE_THIS);
 	return names[r];
 }
 

@@ -12,13 +12,7 @@
 #include "core/base/err.h"
 
 enum swarm_release {
-	RELEASE_0_1 = 1,
-	RELEASE_0_2,
-	RELEASE_0_3,
-	RELEASE_0_4,
-	RELEASE_0_5,
-	RELEASE_0_6,
-	RELEASE_0_7,
+	RELEASE_0_7 = 7,
 	RELEASE_0_8,
 };
 #define RELEASE_THIS RELEASE_0_8
@@ -28,7 +22,7 @@ enum swarm_release {
 /* An empty version counts as the first release, and a future version as the
  * current one. */
 enum swarm_release release_of_version(const char *version);
-/* Returns a version such as "0.3.0". */
+/* Returns a version such as "0.8.0". */
 const char *release_name(enum swarm_release r);
 
 /* Fails with -EPROTONOSUPPORT if this release does not work with the version

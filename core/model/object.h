@@ -89,9 +89,8 @@ struct object_traits {
 	bool is_incidental;
 	/* The part of the objects that nodes get (net_item.h); NULL: none. */
 	const struct item_source *items;
-	/* The release that introduced the type. Its objects are created only
-	 * when all managers run that release (core/manager/upgrade.h). 0: the
-	 * first release. */
+	/* Set if the previous release lacks the type: core/manager/upgrade.h.
+	 */
 	enum swarm_release since;
 };
 const struct object_traits *object_traits(enum object_type type);

@@ -13,7 +13,7 @@ enum receiver_format {
 	RECEIVER_JSON = 1,
 	RECEIVER_SLACK,
 	RECEIVER_NTFY,
-	/* These need release 0.4.0. */
+
 	RECEIVER_GOOGLE_CHAT,
 	RECEIVER_DISCORD,
 	RECEIVER_TEAMS,

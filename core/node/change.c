@@ -97,8 +97,6 @@ own_done(struct node *n, bool applied)
 {
 	bool statuses = n->changes.own.statuses;
 
-	if (n->changes.own.is_rewrite && applied)
-		n->changes.rewrites = 0;
 	tx_fini(&n->changes.own.tx);
 	n->changes.own = (struct own_change){ 0 };
 	if (statuses)
@@ -472,13 +470,7 @@ static void
 next_change(struct node *n, struct own_change *ret)
 {
 	*ret = (struct own_change){ .most = CHUNK_OPS_MAX };
-	if (n->changes.rewrites > 0) {
-		upgrade_rewrite(n->state, n->node_id, &ret->tx);
-		ret->is_rewrite = ret->tx.count > 0;
-		n->changes.rewrites =
-			ret->is_rewrite ? n->changes.rewrites - 1 : 0;
-	}
-	if (ret->tx.count == 0 && dispatch_has_tx(n)) {
+	if (dispatch_has_tx(n)) {
 		dispatch_tx(n, &ret->tx);
 		ret->statuses = ret->tx.count > 0;
 		if (!ret->statuses)

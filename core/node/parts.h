@@ -187,7 +187,7 @@ struct own_change {
 	struct tx tx; /* empty: there is none */
 	size_t at;    /* operations before this one are proposed or applied */
 	size_t most;  /* operations that fit into one entry */
-	bool statuses, is_rewrite;
+	bool statuses;
 };
 
 /* Changes that are proposed but not committed yet: change.c. */
@@ -200,7 +200,6 @@ struct node_changes {
 	struct own_change own;
 	bool dirty;	     /* the controllers have work to do */
 	uint64_t ca_next_ms; /* see ca_step() */
-	unsigned rewrites;   /* attempts of upgrade_rewrite() that are left */
 };
 
 /* Receipts of answered writes, and when to delete old ones: change.c. */

@@ -13,6 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "core/codec/release.h"
+
 /*
  * Managers of different versions send these numbers to each other, and stored
  * receipts were computed from them (core/api/receipt.c). So a number never
@@ -347,6 +349,8 @@ struct op_row {
 	bool on_configs;   /* it shares its handler with that for secrets */
 	enum op_parts parts;
 	enum op_about about;
+	/* Set if the previous release lacks it: core/manager/upgrade.h. */
+	enum swarm_release since;
 	/* The members of struct params that it takes, ending with 0; or NULL.
 	 * params_is_declared() adds those of whole classes of operations. */
 	const uint16_t *params;

@@ -5,7 +5,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/system.h"
-#include "core/manager/upgrade.h"
+
 #include "core/model/proxy/proxy.h"
 
 #define POLL_MS 100
@@ -16,8 +16,7 @@
 static bool
 can_hand_over(const struct state *s, const struct node_object *n)
 {
-	if (n->spec.availability == NODE_DRAIN ||
-	    !upgrade_allows(s, RELEASE_0_6))
+	if (n->spec.availability == NODE_DRAIN)
 		return false;
 	state_each (struct node_object, other, s, OBJECT_NODE)
 		if (other != n && other->status.state == NODE_READY &&

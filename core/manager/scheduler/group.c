@@ -141,7 +141,7 @@ needs_address(struct group *g, const struct port_config *p)
 static void
 needs_release(struct group *g)
 {
-	enum swarm_release r = upgrade_task_needs(g->like);
+	enum swarm_release r = model_needs(&task_type, g->like).release;
 	const char *why;
 
 	if (r <= RELEASE_PREVIOUS)

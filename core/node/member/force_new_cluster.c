@@ -81,7 +81,7 @@ is_believed(const struct node *n, const struct peer_link *reporter)
 }
 
 /* The managers that were lost together with this node may know no address of
- * the newer cluster. An earlier release would turn to this node. */
+ * the newer cluster.  */
 static void
 pass_on(struct node *n, struct gone_body news)
 {
@@ -90,7 +90,7 @@ pass_on(struct node *n, struct gone_body news)
 			container_of(it, struct peer_link, managers);
 
 		if (l->raft_id != 0 && l->forces < news.forces &&
-		    l->release >= RELEASE_0_3 &&
+
 		    !str_eq(l->peer.node_id, news.manager->node_id))
 			peers_send(n, l,
 				   &(struct message){ .kind = MESSAGE_RAFT_GONE,

@@ -503,7 +503,7 @@ member_update_leadership(struct node *n)
 			true;
 		n->force.demote_others = was_forced(n);
 		n->changes.ca_next_ms = 0;
-		n->changes.rewrites = UPGRADE_REWRITES_MAX;
+
 		n->roles.take_overs = 0;
 		n->receipts.old = 0;
 		n->receipts.mark = n->disk.applied;

@@ -1,432 +1,209 @@
 /*
- * releases_test.c - each field, word and type that is stored or sent between
- * nodes is either known to all releases, or has a decision on what an earlier
- * release does with it. If this test names a field, mark it by SINCE() (see
- * core/manager/upgrade.h), or say below why that is not needed.
+ * releases_test.c - each field, word, object type and operation that is stored
+ * or sent between nodes is either known to the previous release, or has a
+ * decision on what that release does with it. If this test names a table, mark
+ * its new field with SINCE() (see core/manager/upgrade.h), or say below why
+ * that is not needed.
  */
-#include <string.h>
-
 #include "core/base/str.h"
 #include "core/manager/feature.h"
 #include "core/model/net_item.h"
 #include "core/node/link/peers_message.h"
+#include "core/protocol/op.h"
 #include "test/t.h"
 
 /* clang-format off */
 
-/* The field with the highest tag of each table, in the release that brought the
- * table. These lists never change. */
-static const char *const last_fields[] = {
-	/* 0.1.0 */
-	"Applied.Ack", "Assign.Ack", "AssignedItem.Item",
-	"BindOptions.ReadOnlyForceRecursive", "CAConfig.SigningCAKey",
-	"Cluster.Forces", "ClusterSpec.EncryptionConfig",
-	"ContainerSpec.OomScoreAdj", "ContainerStatus.ExitCode",
-	"DNSConfig.Options", "Dispatcher.HeartbeatPeriod", "Done.Err",
-	"Driver.Options", "EncryptionConfig.AutoLockManagers",
-	"Endpoint.VirtualIPs", "EndpointSpec.Ports", "Engine.Plugins",
-	"Enroll.Key", "Enrolled.Managers", "EspKey.MadeAt", "Examine.Peers",
-	"ExaminePeer.DataAddr", "Finding.Why", "Findings.Peers", "Gone.Forces",
-	"GossipKey.MadeAt", "Healthcheck.Retries", "Heartbeat.Period",
-	"Hello.Forces", "IPAMConfig.AuxiliaryAddresses", "IPAMOptions.Configs",
-	"IPAMRange.Gateway", "JoinTokens.Manager", "Limits.Pids",
-	"LogWish.Ended", "Logs.Credit", "ManagerStatus.Addr", "Message.Gone",
-	"Mode.GlobalJob", "Mount.TmpfsOptions", "NetItem.Task",
-	"Network.Encrypted", "Network.IPAMOptions", "Network.Why",
-	"NetworkAttachment.Aliases", "NetworkAttachmentConfig.Address",
-	"NetworkAttachmentSpec.ContainerID", "NetworkSpec.Scope",
-	"Node.ESPEpoch", "Node.SpecVersion", "NodeAttachment.Addr",
-	"NodeDescription.TLSInfo", "NodeSpec.Availability", "NodeStatus.Addr",
-	"Object.Made", "Orchestration.TaskHistoryRetentionLimit",
-	"PackedTask.Object", "PeerAddr.Addr", "PeerFinding.Broken",
-	"Placement.Platforms", "Platform.OS", "Plugin.Name",
-	"PortConfig.PublishMode", "PortStatus.Ports", "Preference.Spread",
-	"Raft.Data", "Raft.HeartbeatTick", "RaftEntry.Data",
-	"RaftJoin.ManagerAddr", "Receipt.Request", "Relay.Gone",
-	"RemovedNode.Until", "Replicated.Replicas",
-	"ReplicatedJob.TotalCompletions", "Reply.JSON", "Request.Head",
-	"Reservations.MemoryBytes", "Resources.MemoryBytes",
-	"Resources.Reservations", "RestartPolicy.Window", "RootCA.PublicKey",
-	"RootRotation.CrossSigned", "Service.Moving", "Service.Ports",
-	"ServiceSpec.EndpointSpec", "ServiceStatus.CompletedTasks",
-	"Session.ESPEpoch", "Settings.Forces", "Spread.SpreadDescriptor",
-	"StatusItem.Status", "Statuses.Items", "TLSInfo.CertIssuerPublicKey",
-	"Task.IsRestart", "Task.Ports", "TaskDefaults.LogDriver",
-	"TaskSpec.NetworkAttachmentSpec", "TaskStatus.Health",
-	"TmpfsOptions.Mode", "Ulimit.Soft", "UpdateConfig.Order",
-	"UpdateStatus.Message", "Version.Index", "VirtualIP.Addr",
-	"VolumeAttachment.Target", "VolumeOptions.DriverConfig",
-	/* 0.2.0 */
-	"AppArmorOpts.Mode", "Config.Content", "ConfigReference.Runtime",
-	"ConfigSpec.Templating", "Content.Data", "CredentialSpec.Registry",
-	"DiscreteResourceSpec.Value", "File.Mode",
-	"GenericResource.DiscreteResourceSpec", "JobStatus.LastExecution",
-	"NamedResourceSpec.Value", "NodeUsage.Tasks",
-	"Privileges.NoNewPrivileges", "Registry.RegistryAuth",
-	"SELinuxContext.Level", "SeccompOpts.Profile", "Secret.Content",
-	"SecretReference.Runtime", "SecretSpec.Templating", "Single.Network",
-	/* 0.3.0 */
-	"Address.Error", "AddressCandidate.GetsNoProxy", "AddressList.All",
-	"AddressReport.All", "AddressSpec.Hook", "AddressStatus.Finishes",
-	"Allowed.Namespaces", "BackupJob.Err", "BackupPolicy.Service",
-	"BackupSeries.NewHome", "BackupSubject.VolumeID", "BackupTarget.SetAt",
-	"Cert.Progress", "CertOrder.CSR", "DNSChallenge.Spent",
-	"DeviceMapping.CgroupPermissions", "DeviceRequest.DeviceIDs",
-	"DiskSpace.FreeInodes", "DueSpan.To", "ExternalCA.CACert",
-	"Grant.UsesMax", "HTTPChallenge.Answer", "Hold.Exists", "Hook.Secret",
-	"HostConfig.BlkioDeviceWriteIOps", "ImagePin.Architecture",
-	"Issuer.PacedUntil", "KeyPair.ARI", "LeftSlot.Slot", "Move.Lost",
-	"MoveItem.NextEpoch", "Notice.ToldAt", "PathFact.File",
-	"ProxyService.Made", "ProxySettings.CookieKey", "ProxyShared.Users",
-	"ProxyStatus.Contested", "Receiver.FailingSince",
-	"ReceiverSpec.Heartbeat", "Revision.Pin", "Rollout.Services",
-	"RolloutFile.Digest", "RolloutHost.Availability",
-	"RolloutService.Running", "RolloutSpec.Force", "Route.Timeout",
-	"Run.Why", "Runs.Zone", "StackUndo.NewNetworks", "StandbyStatus.LossMs",
-	"ThrottleDevice.Rate", "UpkeepOrder.Finished", "UpkeepOrders.All",
-	"UpkeepReport.Guarded", "UpkeepReports.All", "Volume.LastGuard",
-	"VolumeClaim.Slot", "VolumeCopy.GivenUp", "VolumeFact.Guards",
-	"VolumeGuard.Unanswered", "VolumeNews.Lost", "VolumeOrder.Guard",
-	"VolumeOrders.Paths", "VolumeReport.Standbys",
-	"VolumeStandby.FailedAsOf", "VolumeWork.Err", "WeightDevice.Weight",
-	"Zone.Rule", "ZoneChange.Offset", "hosts of registries.authorities",
-	/* 0.4.0 */
-	"ChecksReport.ClosedNodes", "CheckVerdict.Since", "ImageList.Shares",
-	"ImageOrders.Elsewhere", "ProxyNews.Traffic", "RouteTraffic.Stalled",
+/* The tags of each table in 0.7.0, without the retired ones. */
+static const char *const frozen_tags[] = {
+	"Address 1-13", "AddressCandidate 1-5", "AddressList 1",
+	"AddressReport 1", "AddressSpec 1-5", "AddressStatus 1-7 120",
+	"Allowed 1-5", "AppArmorOpts 1", "Applied 1-2", "Assign 1-13",
+	"AssignedItem 1", "AuditPage 1-7", "BackupEvidence 1-12",
+	"BackupJob 1-22 75-79 120-121 150-153 170-172", "BackupOptions 1-5",
+	"BackupPolicy 1-6", "BackupSeries 1-21 75 85 95-97 120-121 150",
+	"BackupSubject 1-4", "BackupTarget 1-7", "BindOptions 1-5",
+	"CAConfig 1-5", "Cert 1-25", "CertOrder 1-4", "Change 1-8",
+	"CheckVerdict 1-6", "ChecksOrders 1", "ChecksReport 1-6", "Claim 1-8",
+	"Cluster 1-18 40-41 50-52 60 70-71 97-98 100 140 150",
+	"ClusterSpec 1-8", "Config 1-3", "ConfigReference 1-7",
+	"ConfigSpec 1-5", "ContainerSpec 1-28 40 60 140-141",
+	"ContainerStatus 1-3", "Content 1-4", "CopyFailures 1",
+	"CredentialSpec 1-3", "CutRequests 1-2", "DNSChallenge 1-6",
+	"DNSConfig 1-3", "DNSHost 1-7", "DNSKeeper 1-9", "DNSProvider 1-6",
+	"DNSTarget 1-4", "DeviceMapping 1-3", "DeviceRequest 1-3",
+	"DiscreteResourceSpec 1-2", "DiskSpace 1-5", "Dispatcher 1", "Done 1-2",
+	"Drill 1-18 120", "DrillVolume 1-4", "Driver 1-2", "DueSpan 1-2",
+	"Empty", "EncryptionConfig 1", "Endpoint 1-3", "EndpointSpec 1-2 10",
+	"Engine 1-3", "Enroll 1-6 50", "Enrolled 1-11", "EntryFailure 1-8",
+	"EntryMember 1-5", "EntryRequest 1-9", "EspKey 1-3", "Examine 1-5 160",
+	"ExaminePeer 1-5", "ExternalCA 1-4", "Field 1-3", "File 1-4",
+	"Fill 1-15", "FillItem 1-7", "Finding 1-3", "Findings 1-5",
+	"FormerImage 1-4", "GenericResource 1-2", "Gone 1-2", "GossipKey 1-2",
+	"Grant 1-5", "HTTPChallenge 1-2", "Healthcheck 1-6",
+	"Heartbeat 1-2 5 11-12", "Hello 1-7", "Hold 1-5", "Hook 1-2",
+	"Hook 1-4", "HostAddresses 1", "HostConfig 1-21", "IPAMConfig 1-4",
+	"IPAMOptions 1-2", "IPAMRange 1-3", "ImageList 1-3", "ImageOrders 1-4",
+	"ImagePin 1-2", "Impact 1-4", "Issuer 1-8", "JobStatus 1-3",
+	"JoinTokens 1-2", "KeyPair 1-8", "LayerDir 1-3", "LeftSlot 1-2",
+	"LimitedStacks 1-2", "Limits 1-3", "Load 1-13 110", "LoadDrop 1-3",
+	"LoadOrders 1-3", "LogWish 1-5", "LoginsReport 1-3", "Logs 1-19",
+	"Maintenance 1-6", "ManagerStatus 1-3", "Message 1-21 110-112",
+	"Mode 1-4", "Mount 1-8", "Move 1-15 120", "MoveItem 1-4",
+	"NameSight 1-2", "NameWatch 1-5", "NamedResourceSpec 1-2",
+	"NetItem 1-7 10-11", "Network 1-17 30", "Network 1-4", "Network 1-8",
+	"NetworkAttachment 1-4", "NetworkAttachmentConfig 1-7",
+	"NetworkAttachmentSpec 1", "NetworkSpec 1-8", "Node 1-20 30-34 86 97",
+	"Node 1-5", "NodeAttachment 1-2", "NodeDescription 1-7", "NodeSpec 1-4",
+	"NodeStatus 1-6 120", "NodeUsage 1-7", "Notice 1-15", "Object 1-5",
+	"Orchestration 1", "PackedTask 1-2", "PathFact 1-3 25 70-76",
+	"PeerAddr 1-2", "PeerFinding 1-10", "Placement 1-4", "Platform 1-2",
+	"Plugin 1-2", "Point 1-15", "PortConfig 1-8", "PortStatus 1",
+	"Preference 1", "Privileges 1-5", "ProxyNews 1-6 17 170",
+	"ProxyService 1-6", "ProxySettings 1-10", "ProxyShared 1-2",
+	"ProxyStatus 1-8 40 97-99 120", "ProxyWatches 1-3", "PublicDNS 1-2",
+	"Raft 1-17", "Raft 1-5", "RaftEntry 1-4", "RaftJoin 1-3", "Receipt 1-4",
+	"Receiver 1-8", "ReceiverSpec 1-4", "Refusal 1", "Registry 1-7",
+	"Relay 1-7", "RemovedNode 1-2", "RenewedVolume 1-5", "Replicated 1",
+	"ReplicatedJob 1-2", "Reply 1-6", "Request 1-14", "Reservations 1-3",
+	"Resources 1-3", "Resources 1-4", "RestartPolicy 1-4", "Revision 1-5",
+	"Rollout 1-12", "RolloutFile 1-2", "RolloutHost 1-5",
+	"RolloutService 1-2", "RolloutSpec 1-5", "RootCA 1-5",
+	"RootRotation 1-2", "Route 1-25", "RouteAnswers 1-2",
+	"RouteTraffic 1-7", "RouteWatch 1-10", "Run 1-8", "Runs 1-5",
+	"SELinuxContext 1-5", "SeccompOpts 1-2", "Secret 1-3",
+	"SecretReference 1-7", "SecretSpec 1-5",
+	"Service 1-11 20-23 90-96 120-121 140-141 150 173",
+	"Service 1-6 10 20-24", "ServiceSpec 1-8", "ServiceStatus 1-3",
+	"Session 1-14 16-17 30-31 40 50", "Settings 1-13 15-16 160",
+	"Single 1-8", "Snapshot 1-13 20", "SnapshotUse 1-5", "Spread 1",
+	"StackEntry 1-25 31-32", "StackState 1-5", "StackUndo 1-9",
+	"StandbyStatus 1-6 100-105 110-113 120", "StatusItem 1-2",
+	"Statuses 1-2", "SystemImage 1-12", "TLSInfo 1-3",
+	"Task 1-24 30-33 40 50-52 60 90-93 95-96 140 150 160 181",
+	"Task 1-7 10-14", "TaskDefaults 1", "TaskSpec 1-9",
+	"TaskStatus 1-12 20 30 40-41 90-92 94-96 120-122 150 171",
+	"ThrottleDevice 1-2", "TmpfsOptions 1-3", "Topic 1-3", "Tracked 1-10",
+	"Ulimit 1-3", "UpdateConfig 1-6", "UpdateStatus 1-4 120-124",
+	"UpkeepOrder 1-7 170", "UpkeepOrders 1-2", "UpkeepReport 1-6 170",
+	"UpkeepReports 1-2", "User 1-3", "UserKey 1-2", "UserPreview 1-2",
+	"UserSpec 1-6", "Variable 1-6", "Variables 1", "Version 1",
+	"VirtualIP 1-2", "Volume 1-8 10-22 70 85 100 150",
+	"VolumeAttachment 1-3", "VolumeClaim 1-2",
+	"VolumeCopy 1-7 70 90 100-103", "VolumeFact 1-13 70-74",
+	"VolumeGuard 1-4", "VolumeNews 1-7", "VolumeOptions 1-4",
+	"VolumeOrder 1-17 85 130 140-141 171", "VolumeOrders 1-2 70-72 91",
+	"VolumeRenewal 1-2", "VolumeReport 1-5 100-103 110",
+	"VolumeStandby 1-6", "VolumeWork 1-7 120", "WeightDevice 1-2",
+	"Zone 1-4", "ZoneChange 1-2", "hosts of registries 1-3",
 };
 
-/* Added by 0.2.0, which reads what is within them. */
-static const char *const of_0_2[] = {
-	/* upgrade_needs() counts them. */
-	"Service.RegistryAuth", "Service.JobStatus", "Task.JobIteration",
-	"Task.GenericResources", "Task.Single", "Network.Leaving",
-	"Network.NodeID", "Network.UniqueName", "Network.Excluded",
-	/* Only for a rollback, which then pulls without a login. */
-	"Service.PreviousRegistryAuth",
-	/* Never stored: requests are converted. */
-	"ServiceSpec.Networks",
-	/* A leader does without these notes on delays and failures. */
-	"Task.RunningAt", "Task.RestartDelay", "Task.TookTurn",
-	"Task.UpdateFailed", "NodeStatus.ReplacedAt",
-	/* Nodes report these again to each leader. */
-	"Resources.GenericResources", "Node.Usage", "Session.HasImages",
-	"Session.Images", "Session.Shares", "Session.Given", "Session.Volumes",
-	"Heartbeat.HasImages", "Heartbeat.Images", "Heartbeat.Shares",
-	"Heartbeat.Given", "Heartbeat.Volumes", "Heartbeat.Usage",
-	/* Without a version, a node counts as 0.1.0. */
-	"Enroll.Version", "RaftJoin.Version",
-	/* The node becomes a drained manager without the label. */
-	"Enroll.Witness",
-	/* upgrade_check_leader() keeps it from 0.1.0. */
-	"Request.RegistryAuth",
-	/* 0.1.0 neither pulls, shares nor collects images. */
-	"PackedTask.RegistryAuth", "Heartbeat.DiskUsed", "Heartbeat.DiskGoal",
-	"Heartbeat.Needed", "ExaminePeer.ImageAddr", "PeerFinding.Images",
+/* Tags that earlier releases have used. They must never be used again. */
+static const char *const retired_tags[] = {
+	"Heartbeat 3", "Heartbeat 4", "Heartbeat 6", "Heartbeat 7",
+	"Heartbeat 8", "Heartbeat 9", "Heartbeat 10", "Heartbeat 20",
+	"Heartbeat 21", "Heartbeat 30", "Heartbeat 31", "Heartbeat 32",
+	"Heartbeat 33", "Heartbeat 40", "Heartbeat 50", "Session 15",
+	"Settings 14", "Settings 40", "Settings 50", "VolumeOrders 90",
 };
 
-/* Added by 0.3.0. */
-static const char *const of_0_3[] = {
-	/* Without a pin, tasks run their tag, and none is replaced for it. */
-	"Service.Pin", "Service.PreviousPin", "Task.Pin", "TaskStatus.Pin",
-	/* Without them, updates and restarts are those of 0.2.0. */
-	"Service.Fallback", "Service.RetryAt", "Task.IsAhead",
-	/* Set only when all managers know it: standby_is_possible(). */
-	"Task.StandsBy",
-	/* They name volumes only when those are in the tables. Before, each
-	 * leader of this release works them out again. */
-	"Task.Holds", "Task.FollowsData",
-	/* Without them, a drain is that of 0.2.0. */
-	"Task.Relieved", "Task.Relieves", "Node.KeepsVolumes", "Node.Left",
-	"Node.BringsBack",
-	/* Only with NetworkAttachmentConfig.Service, which has SINCE(). */
-	"Task.OwnerID",
-	/* upgrade_task_needs() knows it. */
-	"Task.System",
-	/* Only for "stack rollback", which needs an object of 0.3.0. */
-	"Network.Replaces",
-	/* Only explanations are lost, or a container is removed later. */
-	"TaskStatus.Lost", "TaskStatus.LastLines", "Single.LingersIfRejected",
-	"Single.ForRun",
-	/* Nodes report these again to each leader. */
-	"NodeDescription.Allowed", "NodeDescription.CDIDevices",
-	"NodeStatus.Disk", "NodeUsage.Disk", "Session.Usage", "Session.Disk",
-	"Heartbeat.Disk",
-	/* Marks tells the leader whether a node takes part. */
-	"Session.Marks", "Session.VolumeReport", "Heartbeat.Marks",
-	"Heartbeat.VolumeReport", "Heartbeat.VolumeOrders", "Heartbeat.Term",
-	/* An earlier release collects images as it always did. */
-	"Heartbeat.Elsewhere",
-	/* Its pulls fail, and say that the registry is not trusted. */
-	"Settings.Registries",
-	/* It keeps no logs of removed tasks, and is not waited for. */
-	"Logs.Past", "Logs.CaughtUp", "Logs.MorePast", "Logs.PastID",
-	/* A refused change may then be made by a copy that arrives late. */
-	"Request.Resent",
-	/* It is listed as unable to have a floating address. */
-	"Settings.Floating", "Session.Floating", "Heartbeat.Floating",
-	/* Upgrades and reboots are refused while there is such a node. */
-	"Settings.Upkeep", "Session.Upkeep", "Heartbeat.Upkeep",
-	/* It restarts no task until the hold ends. */
-	"Settings.OnHold",
-	/* It keeps the usual timeouts, and joins without the warning. */
-	"Settings.ExtraMs", "Enrolled.Namesake",
-	/* Sent only to this release. */
-	"Gone.Manager",
-	/* upgrade_needs() knows the label. Else it balances in turn. */
-	"Service.Balance",
-	/* It leaves these ports closed. */
-	"Service.LimitedPorts",
-};
-
-/* Added by 0.4.0, each below its reason. */
-static const char *const of_0_4[] = {
-	/* Each field within them has SINCE(). */
-	"BackupSeries.Known", "BackupJob.Options",
-	/* It shows no versions, and leaves an update of the images undone. */
-	"Cluster.SystemImages", "TaskStatus.ImageBuiltAt", "ProxyStatus.Version",
-	"TaskStatus.ImageID",
-	/* It has no interim certificates, and waits for the next attempt. */
-	"Cert.Interim", "Cert.Watch",
-	/* It does not open such a port. */
-	"Service.SharedPorts",
-	/* It notices no clone, and is sent no "challenge" or "claim". */
-	"Message.Claim",
-	/* Unnamed volumes end with their task. Once one lasts, its service
-	 * needs 0.4.0, and stay_bar() keeps it from earlier nodes. */
-	"Task.KeepsUnnamed", "TaskStatus.Unnamed", "TaskStatus.KeepsUnnamed",
-	"VolumeOrders.KeepsUnnamed",
-	/* Set only after a stop, which waits until the way back is closed. An
-	 * earlier proxy answers 503 without the page. */
-	"Task.Stopped", "ProxyService.ShowsPage",
-	/* A deletion is final, or its copy is listed as superseded. */
-	"VolumeOrders.Protected", "VolumeCopy.Deleted",
-	/* The copy stays as a former one, but is no problem. */
-	"VolumeCopy.Rival",
-	/* An earlier leader does not act on these, and lists no problem. */
-	"VolumeReport.DiskFault",
-	"StandbyStatus.IsFinal",
-	"StandbyStatus.CheckedAt",
-	"StandbyStatus.Damage",
-	"StandbyStatus.IsOverdue",
-	"StandbyStatus.FreezesMuch",
-	/* An earlier standby gives the longest lease. */
-	"VolumeOrder.LeaseMs",
-	/* It keeps the copy, and lists a takeover for a day. */
-	"VolumeCopy.Lost",
-	"VolumeCopy.WasSynced",
-	"Volume.Loss",
-	/* Without them, a restored volume has no labels, as in 0.3.0. */
-	"Volume.OwnLabels", "BackupSeries.Labels", "VolumeOrder.Labels",
-	/* An earlier leader takes the node's word that the task runs, and an
-	 * earlier proxy is not asked. */
-	"TaskStatus.IsUnproved", "Task.IsUnproved",
-	/* Such a node reaches a task only when it is healthy, and by its VIP. */
-	"Service.IsCompose", "Service.IsSingle", "Task.IsEarly",
-	/* An earlier leader lists no such problem. */
-	"Node.FailedChecks", "ProxyStatus.Hung",
-	/* Its proxy may refuse such URLs. */
-	"ProxySettings.TakesRawURLs",
-	/* Its leader keeps no history. */
-	"Request.Login", "Request.Caller",
-	/* It keeps no audit. No such manager is in a cluster with users, and a
-	 * socket that only reads is checked where it is. */
-	"Request.Source", "Request.UserID", "Request.Role",
-	/* The feature has "since". */
-	"LoginsReport.Digest", "LoginsReport.Cause", "LoginsReport.Remedy",
+/* Fields that this release adds without SINCE(), as "Table.Field", each below
+ * the reason why the previous release can do without it. */
+static const char *const unmarked[] = {
 	"",
 };
 
-/* Added by 0.5.0, each below its reason. */
-static const char *const of_0_5[] = {
-	/* An earlier node does not get this topic. */
-	"CopyFailures.All", "LoadOrders.Copies", "LoadOrders.Drops",
-	"LimitedStacks.Stacks", "LimitedStacks.Sources",
-	/* The clocks tell whether a volume has begun empty since. */
-	"BackupSeries.SeenNewsAt",
-	/* An earlier leader lists no such problem. */
-	"Node.UpgradedFrom", "BackupSeries.Missing", "VolumeReport.Undeleted",
-	/* The leader takes the lease that it has ordered. */
-	"StandbyStatus.TailMs",
-	/* An earlier node takes files without a mark for the volume. */
-	"Tracked.NeedsMark",
-	/* Only protected stacks have these, and they need 0.5.0. */
-	"TaskStatus.Outdated",
-	"Volume.UnnamedOf", "Volume.UnnamedAt",
-	/* A point needs the room of a whole copy. */
-	"NodeUsage.HasPool",
-	/* The clocks tell whether a backup is of data that was undone. */
-	"Volume.BackEpoch", "Volume.BackIndex", "BackupSeries.GoodEpoch",
-	"BackupSeries.GoodIndex",
-	/* A recovery takes the latest backup, as in 0.4.0. */
-	"BackupSeries.GoodRun", "BackupSeries.PassedOver", "BackupSeries.Unwanted",
-	/* Each problem is listed and reported separately. */
-	"Cluster.Acknowledged", "Notice.CauseKey", "Notice.Effect",
-	/* The stack keeps no variables. */
-	"StackUndo.Variables",
-	/* That node's DNS answers as before. */
-	"Node.Hostname", "Service.Stack", "Task.IsStarting",
-	/* A standby takes over although the backup is newer. */
-	"BackupSeries.GoodLineage",
-	/* The job only lists backups, and no task waits for it. */
-	"BackupSeries.DoubtedEpoch", "BackupJob.Inquires",
-	/* It holds up no rollback for an unnamed volume. */
-	"Service.PreviousNeverRan", "Service.NeverRan", "Revision.NeverRan",
-};
-
-/* Added by 0.6.0, each below its reason. */
-static const char *const of_0_6[] = {
-	/* The setting is refused until all nodes have 0.6.0. */
-	"Settings.Encryption", "Examine.IsEncrypted",
-	/* After "down", the registry is asked again. */
-	"Cluster.FormerImages",
-	/* Such a node refuses connections while a task is replaced. */
-	"Service.MayHold", "Task.IsAwaited",
-	/* Writes are not tracked, and a late first sync is no problem. */
-	"VolumeOrder.MayTrack", "VolumeOrder.MaxLossMs", "StandbyStatus.IsLate",
-	"StandbyStatus.Method", "StandbyStatus.MethodWhy",
-	"VolumeReport.MissedWrite",
-	/* Such a node accepts visitors even if it reaches no task. */
-	"ChecksOrders.OthersServe",
-	/* The restore point is a new copy. */
-	"Snapshot.BaseID",
-	/* Each task gets a new container, as before. */
-	"Task.Origin", "Service.MovingRestarts",
-	/* The conflict is not listed as a problem. */
-	"TaskStatus.Conflict",
-	/* Its proxy's answers fail no update. */
-	"RouteTraffic.Watch", "ProxyWatches.Stacks",
-	/* The container's ID is its host name, which the slot then adopts. */
-	"Service.Hostnames", "Task.Hostname", "TaskStatus.Hostname",
-	/* Without a code, the text is translated: core/model/reason/old.h. */
-	"TaskStatus.Reason", "TaskStatus.Awaited", "UpdateStatus.Reason",
-	"UpdateStatus.Awaited", "UpdateStatus.Waits", "UpdateStatus.FailedTask",
-	"UpdateStatus.Failure", "NodeStatus.Reason", "BackupSeries.Reason",
-	"BackupJob.Reason", "Move.Reason", "AddressStatus.Code",
-	"ProxyStatus.Reason", "VolumeWork.Reason", "StandbyStatus.Reason",
-	/* The failure of a detached backup is no problem, as in 0.5.0. */
-	"BackupSeries.Unseen", "BackupJob.Detached",
-	/* A warning or a question is left out, or a change does not wait. */
-	"TaskStatus.Layer", "Service.IsStep", "Service.Origin",
-	/* Tasks stay on a host that reboots or shuts down, as in 0.5.0. */
-	"Node.Maintenance", "UpkeepOrders.Shutdown", "UpkeepReports.ShutsDown",
-	/* It finishes such a move like any other. No move skips its check
-	 * while a manager has an earlier release. */
-	"Move.Cause", "Move.SkipsCheck", "VolumeNews.Cause",
-	/* It refuses to promote a copy that is already live, as it always did. */
-	"VolumeNews.Epoch",
-};
-
-/* Added by 0.7.0, each below its reason. */
-static const char *const of_0_7[] = {
-	/* A deployment does not report the requests that it has cut off. */
-	"ProxyNews.Cuts", "CutRequests.TaskID", "CutRequests.Count",
-	/* A host is drained although a program blocks its shutdown. */
-	"UpkeepOrder.AwaitsTurn", "UpkeepReport.Inhibition",
-	/* A command then does not wait for the first check of a new route. */
-	"Task.RoutedAt",
-	/* An earlier leader sends a paragraph for each loss. */
-	"Notice.NextStep", "Notice.Incident",
-	/* An earlier node keeps old images, and gives a copy more room. */
-	"ImageOrders.Expendable", "Heartbeat.Expendable", "LoadOrders.Optional",
-	/* An earlier leader deletes copies without a comparison. */
-	"VolumeCopy.Comparison", "VolumeCopy.DamagedFile",
-	"VolumeFact.Comparison", "VolumeFact.DamagedFile",
-	/* An earlier leader fails over, and reports the loss. */
-	"StandbyStatus.MissedLastSync",
-	/* An earlier standby gives the long lease. */
-	"VolumeOrder.AllowsShortLease",
-	/* An earlier leader takes all snapshots of a backup under its run. */
-	"BackupJob.Repeats", "BackupJob.AttemptID", "BackupJob.Group",
-	/* Such a leader does not compare DNS records with the hosts. */
-	"Cluster.PublicDNS", "HostAddresses.All",
-	/* Its proxy closes without first failing its health check. */
-	"Node.LeavesUntil", "ProxyStatus.HasBalancer", "ProxyStatus.HasLeft",
-	"ProxyStatus.IsLeaving", "ProxyWatches.LeaveMs", "ProxyWatches.IsInDNS",
-	/* Its proxy calls from the host's address. */
-	"Cluster.PrefersIngress", "ProxySettings.UsesIngress",
-	/* A task fails if its anonymous mount was removed, as in 0.6.0. */
-	"TaskStatus.UnnamedByMount", "Volume.UnnamedByMount",
-	/* A restored anonymous volume does not return to its service. */
-	"BackupSeries.UnnamedOf", "BackupSeries.UnnamedAt",
-	"BackupSeries.UnnamedByMount",
-	/* depends_on applies as in 0.6.0. */
-	"Task.FollowsOutage", "Service.IgnoredDepends",
-	"StackService.IgnoredDepends",
-	"",
-	/* Without them, a failed deployment is judged with fewer facts, and is
-	 * given ten minutes. */
-	"TaskStatus.ListenedAt", "RouteWatch.RootIsCutOff",
-	"ProxyNews.Unavailable", "StackEntry.Timeout",
-	/* It downgrades all services in any rollback. */
-	"StackEntry.Kept",
-	/* It keeps the volumes as they are, also in a rollback. */
-	"Service.Renewal",
-};
-
-/* Earlier releases refuse an object or message with an unknown word. */
-static const char *const words[] = {
-	"bind volume tmpfs npipe cluster image",
-	"none on-failure any",
-	"pause continue rollback",
-	"stop-first start-first",
-	"vip dnsrr",
-	"tcp udp sctp",
-	"ingress host",
-	"no on-failure always unless-stopped",
-	"worker manager",
-	"there up draining",
-	/* Items of later types go only to nodes with a proxy. */
-	("cluster node service task network receipt registry secret config "
-	 "content volume move stack receiver backup job certificate issuer "
-	 "address rollout entry point fill drill user audit load"),
-	"active pause drain",
-	"unknown down ready disconnected",
-	"unknown unreachable reachable",
-	("updating paused completed rollback_started rollback_paused "
-	 "rollback_completed"),
-	("new allocated pending assigned accepted preparing ready starting "
-	 "running complete shutdown failed rejected remove orphaned"),
-	/* 0.1.0 has no doctor-check and 0.2.0 examine: each gets its own. */
-	("hello done enroll renew enrolled raft raft-join raft-gone leave "
-	 "request reply request-gone session heartbeat statuses settings assign "
-	 "session-lost logs log-piece logs-stop relay heard more applied "
-	 "doctor-check examine findings attach challenge claim"),
-	/* 0.3.0 */
+/* The words of each enum. The previous release refuses an object or message
+ * with an unknown word, so a new word needs a gate. */
+static const char *const frozen_words[] = {
 	"acme internal user",
+	"active pause drain",
 	"adding added removing",
 	"auto internal off passthrough",
 	"backup restore list",
+	"bind volume tmpfs npipe cluster image",
+	("cluster node service task network receipt registry secret config "
+	 "content volume move stack receiver backup job certificate issuer "
+	 "address rollout entry point fill drill user audit load"),
 	"copy standby takeover",
 	"copying stopping committed done failed",
+	"current replaced removed",
+	"data others work value downtime",
+	"deploy rollback change scale found",
+	"fine nearly full full",
+	"hand schedule deploy rollback copy found",
+	("hello done enroll renew enrolled raft raft-join raft-gone leave "
+	 "request reply request-gone session heartbeat statuses settings "
+	 "assign session-lost logs log-piece logs-stop relay heard more "
+	 "applied doctor-check findings attach challenge claim"),
 	"http h2c https",
-	/* upgrade_needs() knows the last three. */
+	"ingress host",
 	"json slack ntfy google-chat discord teams",
-	/* "point" and the verbs from "fill" on are only for nodes with 0.4.0,
-	 * and "compare" for those with 0.7.0. */
 	"live incoming former deleted standby still point",
 	("make mark retire revive drop guard unguard seal unseal offer "
 	 "receive pull keep standby still fill swap unfill compare"),
 	"move empty abandon promote failover restore",
 	"nearly full full",
+	("new allocated pending assigned accepted preparing ready starting "
+	 "running complete shutdown failed rejected remove orphaned"),
 	"new found arriving there",
 	"new open over",
+	"no on-failure always unless-stopped",
+	"none on-failure any",
+	"pause continue rollback",
 	"pause stop live",
 	"plain device shared folder",
 	("preparing ready closing draining restarting on-trial installing "
 	 "returning done skipped failed"),
 	"queued before capture restic after commit arrive ended",
+	"queued snapshot rollout verify removing ended",
+	"reader viewer deployer admin",
 	"ready under-way done skipped failed",
+	"reboot shutdown",
+	"reboot shutdown disk-full",
+	"restoring deploying starting checking removing ended",
+	"rollback clone preview carry",
 	"round-robin source-hash local",
 	"running done stopped",
-	/* The last one needs a stop, and so all managers of 0.4.0. */
+	"running succeeded failed overtaken untried",
 	"running succeeded failed timed-out replaced skipped missed stopped",
+	"serving failing leaving gone",
 	"state image volume",
+	"stop-first start-first",
+	"taking ready failed deleting",
+	"tcp udp sctp",
+	"there up draining",
+	"told accepted waits refused forbidden",
 	"unable starting last-resort ready",
+	"unchanged create update remove",
+	"unknown down ready disconnected",
+	"unknown unreachable reachable",
+	("updating paused completed rollback_started rollback_paused "
+	 "rollback_completed"),
 	"upgrade reboot",
+	"vip dnsrr",
 	"wait prepare restart install forget dismiss",
+	"wait proceed",
+	"waiting copying stopping committing arriving cleaning ended",
+	"worker manager",
 };
 
 /* clang-format on */
+
+#define TAG_MAX 1000
+
+struct survey {
+	struct arena arena;
+	LIST_OF(const struct type *) seen;
+	struct buf undecided; /* one line for each finding */
+};
+
+static void
+survey_fini(struct survey *s)
+{
+	arena_fini(&s->arena);
+	buf_fini(&s->undecided);
+}
 
 static bool
 is_in(const char *const *list, size_t count, const char *text)
@@ -439,24 +216,6 @@ is_in(const char *const *list, size_t count, const char *text)
 #define IS_IN(list, text) is_in(list, ARRAY_LEN(list), text)
 
 static const char *
-name_of(const struct type *t, const struct field *f, struct arena *a)
-{
-	return arena_printf(a, "%s.%s", t->name, f->name);
-}
-
-static uint32_t
-last_tag(const struct type *t, struct arena *a)
-{
-	uint32_t last = 0;
-
-	for (uint32_t i = 0; i < t->field_count; i++)
-		if (t->fields[i].tag > last &&
-		    IS_IN(last_fields, name_of(t, &t->fields[i], a)))
-			last = t->fields[i].tag;
-	return last;
-}
-
-static const char *
 words_of(const struct enum_names *names, struct arena *a)
 {
 	const char *all = names->names[1];
@@ -466,68 +225,132 @@ words_of(const struct enum_names *names, struct arena *a)
 	return all;
 }
 
-/* Appends the fields that have no decision in t and the tables below it. */
-static void
-find_undecided(const struct type *t, struct buf *out)
+/* Returns a row of frozen_tags, such as "Volume 1-4 70". */
+static const char *
+tags_of(const struct type *t, const bool *has, struct arena *a)
 {
-	owned(arena_fini) struct arena a = { 0 };
-	uint32_t last = last_tag(t, &a);
+	const char *all = t->name;
 
+	for (unsigned tag = 1; tag <= TAG_MAX; tag++)
+		if (has[tag] && !has[tag - 1])
+			all = arena_printf(a, "%s %u", all, tag);
+		else if (has[tag] && !has[tag + 1])
+			all = arena_printf(a, "%s-%u", all, tag);
+	return all;
+}
+
+static bool
+is_new(const struct type *t, const struct field *f, struct arena *a)
+{
+	return field_since(f) == RELEASE_THIS ||
+	       IS_IN(unmarked, arena_printf(a, "%s.%s", t->name, f->name));
+}
+
+/* Checks t and the tables below it. */
+static void
+survey(struct survey *s, const struct type *t)
+{
+	struct arena *a = &s->arena;
+	bool has[TAG_MAX + 2] = { false };
+
+	for (uint32_t i = 0; i < s->seen.count; i++)
+		if (s->seen.v[i] == t)
+			return;
+	*array_push(&s->seen, a) = t;
 	for (uint32_t i = 0; i < t->field_count; i++) {
 		const struct field *f = &t->fields[i];
-		const char *name = name_of(t, f, &a);
 
-		if (field_since(f) >= RELEASE_0_4 || IS_IN(of_0_4, name) ||
-		    IS_IN(of_0_5, name) || IS_IN(of_0_6, name) ||
-		    IS_IN(of_0_7, name))
+		OK(f->tag <= TAG_MAX);
+		if (IS_IN(retired_tags,
+			  arena_printf(a, "%s %u", t->name, f->tag)))
+			buf_printf(&s->undecided, "reused: %s %u\n", t->name,
+				   f->tag);
+		if (f->kind == FIELD_LATER || is_new(t, f, a))
 			continue;
-		if (f->tag > last && field_since(f) == RELEASE_0_1 &&
-		    !IS_IN(of_0_2, name) && !IS_IN(of_0_3, name))
-			buf_printf(out, "%s ", name);
-		else if (f->kind == FIELD_ENUM &&
-			 !IS_IN(words, words_of(f->names, &a)))
-			buf_printf(out, "the words of %s ", name);
-		else if (f->type != NULL)
-			find_undecided(f->type, out);
+		has[f->tag] = true;
+		if (f->kind == FIELD_ENUM &&
+		    !IS_IN(frozen_words, words_of(f->names, a)))
+			buf_printf(&s->undecided, "words: %s\n",
+				   words_of(f->names, a));
+		if (f->type != NULL)
+			survey(s, f->type);
 	}
+	if (!IS_IN(frozen_tags, tags_of(t, has, a)))
+		buf_printf(&s->undecided, "tags: %s\n", tags_of(t, has, a));
 }
 
 T(each_field_has_a_decision)
 {
-	owned(buf_fini) struct buf undecided = { 0 };
+	owned(survey_fini) struct survey s = { 0 };
 
-	for (enum object_type t = OBJECT_CLUSTER; t <= OBJECT_ROLLOUT; t++)
-		find_undecided(object_table(t), &undecided);
-	find_undecided(&message_type, &undecided);
+	for (enum object_type t = OBJECT_CLUSTER; t <= OBJECT_LOAD; t++)
+		survey(&s, object_table(t));
+	survey(&s, &message_type);
 	feature_each (f, report)
-		find_undecided((*f)->report, &undecided);
+		survey(&s, (*f)->report);
 	feature_each (f, orders)
-		find_undecided((*f)->orders, &undecided);
-	find_undecided(&net_item_type, &undecided);
-	EQ_STR(buf_cstr(&undecided), "");
+		survey(&s, (*f)->orders);
+	survey(&s, &net_item_type);
+	EQ_STR(buf_cstr(&s.undecided), "");
 }
 
-T(each_type_names_the_release_that_brought_it)
+T(fields_need_their_release_only_when_they_are_set)
 {
-	for (enum object_type t = OBJECT_REGISTRY; t < OBJECT_TYPE_COUNT; t++)
-		EQ(object_traits(t)->since, t <= OBJECT_CONTENT	  ? RELEASE_0_2
-					    : t <= OBJECT_ROLLOUT ? RELEASE_0_3
-					    : t <= OBJECT_AUDIT	  ? RELEASE_0_4
-								: RELEASE_0_5);
+	struct inner {
+		bool is_new;
+	};
+	struct outer {
+		struct inner *inner;
+	};
+	static const struct field inner_field = {
+		.name = "New",
+		.kind = FIELD_BOOL,
+		.flags = FIELD_SINCE(RELEASE_THIS),
+	};
+	static const struct type inner_type = { "Inner", sizeof(struct inner),
+						&inner_field, 1 };
+	static const struct field outer_field = { .name = "Inner",
+						  .kind = FIELD_PTR,
+						  .type = &inner_type };
+	static const struct type outer_type = { "Outer", sizeof(struct outer),
+						&outer_field, 1 };
+	struct inner inner = { false };
+	const struct outer outer = { &inner };
+
+	EQ(model_needs(&outer_type, &outer).release, 0);
+	inner.is_new = true;
+	EQ(model_needs(&outer_type, &outer).release, RELEASE_THIS);
+	EQ_STR(model_needs(&outer_type, &outer).field, "New");
+}
+
+T(new_object_types_name_their_release)
+{
+	for (enum object_type t = OBJECT_CLUSTER; t < OBJECT_TYPE_COUNT; t++)
+		EQ(object_traits(t)->since, t > OBJECT_LOAD ? RELEASE_THIS : 0);
+}
+
+T(new_operations_name_their_release)
+{
+	for (enum op op = 1; op < OP_END; op++)
+		EQ(op_row(op)->since,
+		   op > OP_APPLICATION_LIST ? RELEASE_THIS : 0);
 }
 
 T(a_field_without_a_decision_is_found)
 {
 	static const struct field fields[] = {
+		{ .name = "Name", .tag = 1 },
 		{ .name = "Options", .tag = 2 },
 		{ .name = "Marked",
 		  .tag = 3,
 		  .flags = FIELD_SINCE(RELEASE_THIS) },
 		{ .name = "Added", .tag = 4 },
 	};
-	owned(buf_fini) struct buf undecided = { 0 };
+	const struct type marked = { "Driver", 0, fields, 3 };
+	const struct type added = { "Driver", 0, fields, 4 };
+	owned(survey_fini) struct survey s = { 0 };
 
-	find_undecided(&(struct type){ "Driver", 0, fields, ARRAY_LEN(fields) },
-		       &undecided);
-	EQ_STR(buf_cstr(&undecided), "Driver.Added ");
+	survey(&s, &marked);
+	survey(&s, &added);
+	EQ_STR(buf_cstr(&s.undecided), "tags: Driver 1-2 4\n");
 }
