@@ -17,6 +17,7 @@
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "exec/archive/hasher.h"
+#include "exec/archive/read_ahead.h"
 
 #define UNZIP_IN_SIZE 65536
 /* 2^27 bytes is zstd's own default limit; image tools use 2^23. */
@@ -43,7 +44,11 @@ struct decompress {
 	void *ctx;
 	const char *what;
 	struct decompress_limits limits;
-	struct hasher *hash;	   /* may be NULL */
+	struct hasher *hash; /* may be NULL */
+	uint64_t returned_bytes;
+	bool wants_thread;
+	/* If this is not NULL, its thread owns the fields below. */
+	struct read_ahead *ahead;
 	const struct codec *codec; /* NULL before the first read */
 	union {
 		z_stream gzip;
@@ -54,7 +59,7 @@ struct decompress {
 	bool in_frame; /* within a compressed stream */
 	bool in_eof;
 	size_t in_pos, in_len;
-	uint64_t in_bytes, out_bytes; /* read; returned to the caller */
+	uint64_t in_bytes, out_bytes; /* read; decoded */
 	unsigned char in[UNZIP_IN_SIZE];
 };
 
@@ -76,6 +81,7 @@ decompress_free(struct decompress *u)
 {
 	if (u == NULL)
 		return;
+	read_ahead_free(u->ahead);
 	if (u->codec != NULL && u->codec->end != NULL)
 		u->codec->end(u);
 	mem_free(u);
@@ -85,6 +91,12 @@ void
 decompress_hash(struct decompress *u, struct hasher *h)
 {
 	u->hash = h;
+}
+
+void
+decompress_use_thread(struct decompress *u)
+{
+	u->wants_thread = true;
 }
 
 int
@@ -402,20 +414,7 @@ decompress_is_packed(const void *p, size_t len)
 }
 
 static int
-start(struct decompress *u, struct err *e)
-{
-	while (u->in_len < UNZIP_MAGIC_MAX && !u->in_eof) {
-		int r = fill_more(u, e);
-
-		if (r < 0)
-			return r;
-	}
-	u->codec = find_codec(u->in, u->in_len);
-	return u->codec->start != NULL ? u->codec->start(u, e) : 0;
-}
-
-static int
-count_out(struct decompress *u, const void *p, size_t len, struct err *e)
+count_out(struct decompress *u, size_t len, struct err *e)
 {
 	u->out_bytes += len;
 	if (u->out_bytes > u->limits.bytes)
@@ -428,8 +427,6 @@ count_out(struct decompress *u, const void *p, size_t len, struct err *e)
 		return err_set(e, -EFBIG,
 			       "%s unpacks to more than %llu times its size",
 			       u->what, (unsigned long long)u->limits.ratio);
-	if (u->hash != NULL)
-		hasher_put(u->hash, p, len);
 	return 0;
 }
 
@@ -459,15 +456,14 @@ is_at_padding(const struct decompress *u)
  * A decoder may still hold output when the input has ended, so call it until it
  * returns nothing.
  */
-int
-decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
-		struct err *e)
+static int
+decode(void *ctx, void *p, size_t cap, size_t *ret_len, struct err *e)
 {
+	struct decompress *u = ctx;
 	size_t len = 0;
-	int r = u->codec == NULL ? start(u, e) : 0;
+	int r = 0;
 
-	check(cap > 0);
-	if (r == 0 && may_read_directly(u))
+	if (may_read_directly(u))
 		r = read_input(u, p, cap, &len, e);
 	while (r == 0 && len == 0) {
 		r = fill(u, e);
@@ -483,16 +479,54 @@ decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
 			return damaged(u, "it is truncated", e);
 	}
 	if (r == 0)
-		r = count_out(u, p, len, e);
+		r = count_out(u, len, e);
 	if (r == 0)
 		*ret_len = len;
 	return r;
 }
 
+static int
+start(struct decompress *u, struct err *e)
+{
+	int r;
+
+	while (u->in_len < UNZIP_MAGIC_MAX && !u->in_eof) {
+		r = fill_more(u, e);
+		if (r < 0)
+			return r;
+	}
+	u->codec = find_codec(u->in, u->in_len);
+	if (u->codec->start == NULL)
+		return 0;
+	r = u->codec->start(u, e);
+	if (r == 0 && u->wants_thread)
+		u->ahead = read_ahead_new(decode, u);
+	return r;
+}
+
+int
+decompress_read(struct decompress *u, void *p, size_t cap, size_t *ret_len,
+		struct err *e)
+{
+	int r = u->codec == NULL ? start(u, e) : 0;
+
+	check(cap > 0);
+	if (r == 0)
+		r = u->ahead != NULL
+			    ? read_ahead_read(u->ahead, p, cap, ret_len, e)
+			    : decode(u, p, cap, ret_len, e);
+	if (r < 0)
+		return r;
+	u->returned_bytes += *ret_len;
+	if (u->hash != NULL)
+		hasher_put(u->hash, p, *ret_len);
+	return 0;
+}
+
 uint64_t
 decompress_bytes(const struct decompress *u)
 {
-	return u->out_bytes;
+	return u->returned_bytes;
 }
 
 int

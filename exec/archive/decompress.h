@@ -34,6 +34,12 @@ void decompress_free(struct decompress *u); /* u may be NULL */
 
 /* Hashes the output from now on into h, which is borrowed. NULL stops it. */
 void decompress_hash(struct decompress *u, struct hasher *h);
+/*
+ * Lets another thread read and decompress ahead, if the stream is compressed.
+ * Call it before the first read. The caller may then not use ctx until
+ * decompress_free(), which waits for a read that is in progress.
+ */
+void decompress_use_thread(struct decompress *u);
 
 /*
  * Returns at most cap bytes; *ret_len is 0 only at the end. Fails with -EPROTO

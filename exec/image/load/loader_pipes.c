@@ -99,6 +99,7 @@ unpack_stream(struct lane *lane, struct decompress *u, struct arrival *a,
 	int r;
 
 	decompress_hash(u, h);
+	decompress_use_thread(u);
 	r = loader_unpack(lane->l, a->dir, u, &a->bytes, e);
 	if (h != NULL)
 		hasher_end(h, a->hex);

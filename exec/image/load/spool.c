@@ -261,8 +261,10 @@ spool_read(struct spool *s, int fd, const struct decompress_limits *limits,
 {
 	struct decompress *u =
 		decompress_new(decompress_read_fd, &fd, "the archive", limits);
-	int r = read_entries(s, u, e);
+	int r;
 
+	decompress_use_thread(u);
+	r = read_entries(s, u, e);
 	decompress_free(u);
 	return r;
 }

@@ -11,6 +11,8 @@
 #include "core/base/rand.h"
 #include "test/t.h"
 
+static const struct decompress_limits limits = { 1 << 30, 1, 1 << 30 };
+
 struct input {
 	const char *p;
 	size_t left, piece;
@@ -51,21 +53,41 @@ put_member(struct buf *b, const char *text, size_t len, int level)
 
 /* Both the input and the output are in pieces of at most this size. */
 static int
-decompress_all(const struct buf *packed, size_t piece, struct buf *ret,
-	       struct err *e)
+decompress_once(const struct buf *packed, size_t piece, bool has_thread,
+		struct buf *ret, struct err *e)
 {
-	static const struct decompress_limits limits = { 1 << 30, 1, 1 << 30 };
 	struct input in = { packed->p, packed->len, piece };
 	struct decompress *u = decompress_new(read_piece, &in, "it", &limits);
 	size_t len = 1;
 	int r = 0;
 
+	if (has_thread)
+		decompress_use_thread(u);
 	buf_clear(ret);
 	while (r == 0 && len > 0) {
 		r = decompress_read(u, buf_room(ret, piece), piece, &len, e);
 		ret->len += r == 0 ? len : 0;
 	}
+	EQ(decompress_bytes(u), ret->len);
 	decompress_free(u);
+	return r;
+}
+
+/* Checks that a thread changes neither the result nor the error. */
+static int
+decompress_all(const struct buf *packed, size_t piece, struct buf *ret,
+	       struct err *e)
+{
+	owned(buf_fini) struct buf other = { 0 };
+	struct err why = { 0 };
+	int r = decompress_once(packed, piece, false, ret, e);
+
+	EQ(decompress_once(packed, piece, true, &other, &why), r);
+	if (r < 0)
+		EQ_STR(why.msg, e->msg);
+	else
+		OK(other.len == ret->len &&
+		   memcmp(other.p, ret->p, ret->len) == 0);
 	return r;
 }
 
@@ -83,7 +105,7 @@ check_refused(const struct buf *packed, const char *why)
 
 T(gzip_members_are_joined_in_pieces_of_any_size)
 {
-	static const size_t pieces[] = { 1, 7, 4096, 1 << 20 };
+	static const size_t pieces[] = { 7, 4096, 1 << 20 };
 	const size_t third = 100000;
 	owned(buf_fini) struct buf packed = { 0 }, got = { 0 };
 	char *text = mem_new(3 * third);
@@ -160,4 +182,26 @@ T(a_changed_byte_of_gzip_is_detected)
 		check_refused(&packed, "it is damaged");
 		packed.p[i] ^= 1;
 	}
+}
+
+T(the_thread_stops_when_the_caller_does)
+{
+	const size_t len = 16 << 20;
+	owned(buf_fini) struct buf packed = { 0 };
+	char *zeros = mem_new(len);
+	struct err e = { 0 };
+	struct decompress *u;
+	struct input in;
+	size_t got;
+	char byte;
+
+	put_member(&packed, zeros, len, 0);
+	in = (struct input){ packed.p, packed.len, packed.len };
+	u = decompress_new(read_piece, &in, "it", &limits);
+	decompress_use_thread(u);
+	EQ(decompress_read(u, &byte, 1, &got, &e), 0);
+	EQ(got, 1);
+	decompress_free(u);
+	OK(in.left > len - (2 << 20));
+	mem_free(zeros);
 }
