@@ -161,7 +161,8 @@ int
 upgrade_check_leader(const struct request *r, enum swarm_release release,
 		     const char *name, struct err *e)
 {
-	enum swarm_release needs = release < RELEASE_THIS ? request_needs(r) : 0;
+	enum swarm_release needs =
+		release < RELEASE_THIS ? request_needs(r) : 0;
 
 	return needs > release ? refuse(needs, "managers", name, e) : 0;
 }
