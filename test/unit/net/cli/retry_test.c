@@ -18,10 +18,14 @@
 
 static const char key_name[] = "Idempotency-Key: ";
 
-/* Reads a request from fd and returns its key, "" if it has none. */
+/* Reads a request from fd and returns its key, "" if it has none. Answers the
+ * ping that precedes a client's first change. */
 static void
 read_key(int fd, char key[64])
 {
+	static const char ping[] = "GET /_ping ";
+	static const char pong[] =
+		"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 	char head[HEAD_MAX] = "";
 	size_t len = 0;
 	const char *at;
@@ -33,6 +37,12 @@ read_key(int fd, char key[64])
 			break;
 		len += (size_t)n;
 		head[len] = '\0';
+		if (strncmp(head, ping, strlen(ping)) == 0 &&
+		    strstr(head, "\r\n\r\n") != NULL) {
+			OK(write(fd, pong, strlen(pong)) > 0);
+			len = 0;
+			head[0] = '\0';
+		}
 	}
 	at = strstr(head, key_name);
 	snprintf(key, 64, "%.*s", at ? 32 : 0, at ? at + strlen(key_name) : "");
