@@ -342,6 +342,7 @@ int
 main(int argc, char **argv)
 {
 	char build[BUILD_ID_MAX];
+	struct err e;
 	const struct cli_hooks hooks = {
 		.version = SWARM_VERSION,
 		.commit = str_or(SWARM_COMMIT, build_id(build)),
@@ -362,5 +363,10 @@ main(int argc, char **argv)
 			return commands[i].main(argc - 1, argv + 1);
 	if (argc > 1 && calls_have(argv[1]))
 		return calls_main(argc - 1, argv + 1);
+	if (argc == 2 && str_eq(argv[1], "--version") &&
+	    program_check_installer(argv[0], &e) < 0) {
+		fprintf(stderr, "%s\n", e.msg);
+		return EXIT_FAILURE;
+	}
 	return cli_main(argc, argv, &hooks);
 }

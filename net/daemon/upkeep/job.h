@@ -55,6 +55,10 @@ bool boot_has_new_kernel(const char *dir, const char *release,
 int program_put_back(const struct upkeep_work *w, struct err *e);
 int program_put_back_package(const struct upkeep_work *w, struct err *e);
 void program_forget(const struct upkeep_work *w);
+/* An upgrade runs the new binary with --version before it changes anything. In
+ * that binary, whose argv[0] is self, this fails if the release that runs it is
+ * not adjacent. Releases before 0.8.0 do not check that themselves. */
+int program_check_installer(const char *self, struct err *e);
 
 /* Returns whether the daemon that has started this job still runs. */
 bool upkeep_has_daemon(void);

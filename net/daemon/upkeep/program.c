@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <libgen.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +19,9 @@
 #include "net/daemon/upkeep/job.h"
 
 #define VERSION_PREFIX "Swarm version "
+/* Of the name under which every release tries a new binary. */
+#define CANDIDATE_PREFIX ".swarm-"
+#define ASK_INSTALLER_MS 5000
 
 static const char *
 path_of(const struct upkeep_work *w, const char *name)
@@ -102,6 +106,25 @@ check_candidate(const struct upkeep_work *w, struct err *e)
 					says.p + strlen(VERSION_PREFIX), e);
 }
 
+int
+program_check_installer(const char *self, struct err *e)
+{
+	const char *slash = strrchr(self, '/');
+	char parent[sizeof("/proc/-2147483648/exe")];
+	const char *const argv[] = { parent, "--version", NULL };
+	owned(buf_fini) struct buf says = { 0 };
+
+	if (slash == NULL || !str_starts(slash + 1, CANDIDATE_PREFIX))
+		return 0;
+	snprintf(parent, sizeof(parent), "/proc/%d/exe", (int)getppid());
+	/* If the version is unknown, the trial of the daemon decides. */
+	if (upkeep_run(argv, ASK_INSTALLER_MS, &says, e) < 0 ||
+	    !str_starts(buf_cstr(&says), VERSION_PREFIX))
+		return 0;
+	return release_require_adjacent("this host",
+					says.p + strlen(VERSION_PREFIX), e);
+}
+
 static int
 put_candidate(struct upkeep_work *w, const struct package *p, struct err *e)
 {
@@ -133,7 +156,7 @@ program_prepare(struct upkeep_work *w, struct err *e)
 		return r;
 	rec->installed = w->job.installed;
 	rec->candidate = arena_printf(
-		w->a, "%s/.swarm-%s",
+		w->a, "%s/" CANDIDATE_PREFIX "%s",
 		dirname(arena_strdup(w->a, rec->installed)), w->job.node_id);
 	rec->is_packaged = dpkg_owns(rec->installed);
 	if (rec->is_packaged && p.kind != PACKAGE_DEB)

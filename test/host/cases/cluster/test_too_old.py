@@ -70,35 +70,30 @@ def upgrade(c, program):
     wait_end(m)
 
 
-@long
-@real_timeouts
-def test_an_upgrade_is_refused_with_either_client():
-    with OwnCluster() as c:
-        m = start_old(c)
-        containers, daemons = c.containers(), [h.pid for h in c.hosts]
-        names_the_way(m.command([SWARM, "-H", m.host, "upgrade", "--accept-changes", SWARM], ok=False))
-        check_in("no record of any upgrade", m.swarm("upgrade", "status", ok=False))
-        said = m.swarm("upgrade", "--accept-changes", SWARM, ok=False, timeout=300)
-        print(said, [h.log()[-1500:] for h in c.hosts])
-        names_the_way(said)
-        c.wait_running(old_program())
-        check(all(os.path.exists(f"/proc/{pid}") for pid in daemons), "a daemon has ended")
-        check_works(c, containers)
+def go_through_the_last_release(c):
+    m = c.hosts[0]
+    upgrade(c, releases.program(LAST))
+    said = m.command([SWARM, "-H", m.host, "upgrade", SWARM], ok=False)
+    check_in(f"unfinished upgrade from swarm {TOO_OLD}", said)
+    check_in("swarm upgrade finish", said)
+    m.swarm("upgrade", "finish", "--accept-changes")
+    upgrade(c, SWARM)
+    m.swarm("upgrade", "finish")
 
 
 @long
 @real_timeouts
-def test_the_way_through_the_last_release():
+def test_an_upgrade_is_refused_with_either_client_and_works_through_the_last_release():
     with OwnCluster() as c:
         m = start_old(c)
         containers = c.containers()
-        upgrade(c, releases.program(LAST))
-        said = m.command([SWARM, "-H", m.host, "upgrade", SWARM], ok=False)
-        check_in(f"unfinished upgrade from swarm {TOO_OLD}", said)
-        check_in("swarm upgrade finish", said)
-        m.swarm("upgrade", "finish", "--accept-changes")
-        upgrade(c, SWARM)
-        m.swarm("upgrade", "finish")
+        names_the_way(m.command([SWARM, "-H", m.host, "upgrade", "--accept-changes", SWARM], ok=False))
+        check_in("no record of any upgrade", m.swarm("upgrade", "status", ok=False))
+        names_the_way(m.swarm("upgrade", "--accept-changes", SWARM, ok=False))
+        for h in c.hosts:
+            check(h.has(old_program()) and h.log().count("listens on") == 1, f"{h} has changed")
+        check_works(c, containers)
+        go_through_the_last_release(c)
         check_works(c, containers)
 
 
