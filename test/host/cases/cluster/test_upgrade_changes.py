@@ -2,7 +2,7 @@
 import json
 
 import frozen
-from data import IMAGE, load
+from data import IMAGE, load, says
 from node import check, check_in, long, real_timeouts
 
 
@@ -35,6 +35,9 @@ def stacks_without_a_history(c):
 def test_the_step_back_outlasts_the_first_changes():
     with frozen.cluster("0.3.0", stacks_without_a_history) as (c, first):
         m = c.hosts[0]
+        for name in specs(m, ""):
+            says(m, "it runs", "exec", name, "echo", "it", "runs")
+            m.wait_running(name)
         m.swarm("stack", "deploy", "-q", "-c", "-", "same", stdin=stack(2))
         m.swarm("service", "scale", "-d", "scaled_web=2")
         m.swarm("stack", "deploy", "-d", "-c", "-", "later", stdin=stack(3))

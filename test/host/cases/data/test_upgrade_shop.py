@@ -5,7 +5,7 @@ import shutil
 
 import releases
 import storm
-from node import SWARM, check, check_in, long, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 
 
 class OldHost(storm.StormHost):
@@ -29,6 +29,7 @@ def versions(m):
 
 
 def upgrade_under_load(kind):
+    """It needs the real timeouts, because an election must fit into a new daemon's trial."""
     dice = random.Random(1)
     with kind() as s:
         s.open()
@@ -57,11 +58,13 @@ def upgrade_under_load(kind):
 
 
 @long
+@real_timeouts
 def test_no_request_row_point_or_user_is_lost():
     upgrade_under_load(OldShop)
 
 
 @long
+@real_timeouts
 def test_a_protected_stack_loses_no_request_row_or_task():
     """It has x-protect instead of the labels for standbys, backups and restore points."""
     upgrade_under_load(OldProtectedShop)
