@@ -29,7 +29,6 @@
 #define DEFAULT_HOST "unix:///run/swarm/swarm.sock"
 #define DEFAULT_WIDTH 80
 #define DEFAULT_HEIGHT 24
-#define QUERY_PAIRS_MAX 32
 #define FILTERS_MAX 1000 /* --filter flags on a command line */
 #define AGAIN_MS 5000	 /* wait for a daemon that closed the connection */
 #define AGAIN_STEP_MS 100
@@ -175,26 +174,18 @@ cli_escape(struct cli *cli, const char *s)
 }
 
 const char *
-cli_path(struct cli *cli, const char *path, ...)
+cli_path(struct cli *cli, const char *path, const struct params *params)
 {
-	const char *out = path, *key, *value;
-	char joint = strchr(path, '?') ? '&' : '?';
-	va_list ap;
+	static const struct params none;
+	const struct kvs query = params_encode(&(struct kvs){ 0 }, &none,
+					       params ?: &none, &cli->arena);
 
-	va_start(ap, path);
-	for (int i = 0; i < QUERY_PAIRS_MAX; i++) {
-		key = va_arg(ap, const char *);
-		if (key == NULL)
-			break;
-		value = va_arg(ap, const char *);
-		if (value == NULL)
-			continue;
-		out = arena_printf(&cli->arena, "%s%c%s=%s", out, joint, key,
-				   cli_escape(cli, value));
-		joint = '&';
-	}
-	va_end(ap);
-	return out;
+	for (uint32_t i = 0; i < query.count; i++)
+		path = arena_printf(&cli->arena, "%s%c%s=%s", path,
+				    strchr(path, '?') != NULL ? '&' : '?',
+				    cli_escape(cli, query.v[i].key),
+				    cli_escape(cli, query.v[i].value));
+	return path;
 }
 
 /* Writes all rows with the same key as {"value":true,...}. Row k is the first

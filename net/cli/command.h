@@ -15,6 +15,7 @@
 #include "core/base/base.h"
 #include "core/base/buf.h"
 #include "core/base/err.h"
+#include "core/protocol/params.h"
 #include "core/protocol/tcp_api.h"
 #include "core/codec/type.h"
 #include "net/http/client.h"
@@ -187,6 +188,9 @@ const char *flag_str(const struct parsed *p, const char *name); /* never NULL */
 const char *flag_text(const struct parsed *p, const char *name);
 uint64_t flag_u64(const struct parsed *p, const char *name);
 int64_t flag_i64(const struct parsed *p, const char *name);
+/* These are unset if the flag is not given. Both read a FLAG_U64. */
+struct opt_u64 flag_opt_u64(const struct parsed *p, const char *name);
+struct opt_i64 flag_seconds(const struct parsed *p, const char *name);
 /* of a FLAG_DURATION */
 int64_t flag_ns(const struct parsed *p, const char *name);
 int64_t flag_bytes(const struct parsed *p, const char *name); /* FLAG_BYTES */
@@ -262,7 +266,7 @@ struct cli {
 int cli_flush(struct cli *cli, struct err *e);
 
 /*
- * Sends a request. path has no version: "/services?status=true". Returns 0 if
+ * Sends a request. path has no version; cli_path() adds a query. Returns 0 if
  * the response was 2xx. Otherwise returns -errno and one sentence in e:
  * - -ECONNREFUSED: no daemon is listening;
  * - -ENOENT (404), -EEXIST (409), -EAGAIN (503), -EINVAL (400), -EPROTO
@@ -293,10 +297,12 @@ int cli_client(struct cli *cli, struct http_client **ret, struct err *e);
 int cli_connect(struct cli *cli, struct err *e);
 
 /*
- * Returns a path with query parameters (key, value, ..., NULL), escaped, in the
- * arena. Omits pairs with a NULL value.
+ * Returns path with the parameters appended to its query, in the arena. Omits
+ * false flags, empty texts and empty lists. params may be NULL. The daemon only
+ * reads those that the operation declares in core/protocol/op.c.
  */
-const char *cli_path(struct cli *cli, const char *path, ...);
+const char *cli_path(struct cli *cli, const char *path,
+		     const struct params *params);
 /* Escapes s as a segment of a path. */
 const char *cli_escape(struct cli *cli, const char *s);
 /* Returns the filters parameter for the --filter values k=v, or NULL if there

@@ -104,6 +104,20 @@ flag_text(const struct parsed *p, const char *name)
 	return flag_given(p, name) ? flag_str(p, name) : NULL;
 }
 
+struct opt_u64
+flag_opt_u64(const struct parsed *p, const char *name)
+{
+	return (struct opt_u64){ flag_given(p, name), flag_u64(p, name) };
+}
+
+struct opt_i64
+flag_seconds(const struct parsed *p, const char *name)
+{
+	return (struct opt_i64){ flag_given(p, name),
+				 (int64_t)min_u64(flag_u64(p, name),
+						  INT64_MAX) };
+}
+
 const struct strings *
 flag_list(const struct parsed *p, const char *name)
 {

@@ -520,7 +520,9 @@ table_fetch(struct cli *cli, const struct parsed *p, const char *path,
 
 	return rc
 		       ?: cli_get(cli,
-				  cli_path(cli, path, "filters", filters, NULL),
+				  cli_path(cli, path,
+					   &(struct params){ .filters =
+								     filters }),
 				  ret, e);
 }
 

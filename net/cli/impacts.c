@@ -16,7 +16,7 @@ struct attempt {
 	const struct http_exchange *x;
 	struct buf *body;
 	struct arena arena; /* has the next two */
-	const char *accepted;
+	struct strings accepted;
 	struct impact_refusal last;
 	bool is_stopped;
 };
@@ -55,29 +55,19 @@ impacts_print(struct cli *cli, FILE *to, const struct impacts *all)
 				  impact_line(&all->v[i], &cli->arena)));
 }
 
-static void
-add_accepted(struct attempt *t, const char *name)
-{
-	t->accepted = t->accepted == NULL ? name
-					  : arena_printf(&t->arena, "%s,%s",
-							 t->accepted, name);
-}
-
 /* Docker has these groups of commands, and does not refuse a risky change. So
  * in a script, they only print a warning. */
 static const char *const docker_groups[] = {
 	"config ", "node ", "secret ", "service ", "stack ", "volume ",
 };
 
-/* Returns the parameter by which impacts on an unprotected stack stop the
- * request, or NULL. */
-static const char *
-caution_of(const struct cli *cli)
+static bool
+is_docker_command(const struct cli *cli)
 {
 	for (size_t i = 0; i < ARRAY_LEN(docker_groups); i++)
 		if (str_starts(cli->accepting->command->path, docker_groups[i]))
-			return cli->in_tty && cli->out_tty ? "ask" : NULL;
-	return "careful";
+			return true;
+	return false;
 }
 
 /* Returns the status. Only an answer that is news is copied. */
@@ -86,14 +76,18 @@ send_once(struct attempt *t, struct err *e)
 {
 	struct cli *cli = t->wait.cli;
 	struct http_exchange x = *t->x;
+	struct params params = {
+		.accept = t->accepted,
+		.careful = !is_docker_command(cli),
+		.ask = is_docker_command(cli) && cli->in_tty && cli->out_tty,
+	};
 	struct impact_refusal r = { 0 };
 	struct err ignored;
 	int status;
 
-	x.path = cli_path(cli, x.path, "accept", t->accepted, "asked",
-			  t->last.asked, NULL);
-	if (caution_of(cli) != NULL)
-		x.path = cli_path(cli, x.path, caution_of(cli), "true", NULL);
+	params.asked_ns.set =
+		str_to_u64(str_or(t->last.asked, ""), &params.asked_ns.v);
+	x.path = cli_path(cli, x.path, &params);
 	buf_clear(t->body);
 	status = cli->exchange(cli, &x, t->body, e);
 	t->is_stopped =
@@ -139,7 +133,7 @@ user_accepts(struct attempt *t)
 			continue;
 		text = arena_printf(&t->arena, "%s\n  %s", text,
 				    str_or(x->text, ""));
-		add_accepted(t, str_or(x->name, ""));
+		*array_push(&t->accepted, &t->arena) = str_or(x->name, "");
 	}
 	if (flag_exists(cli->accepting, "yes", FLAG_BOOL) &&
 	    flag_bool(cli->accepting, "yes"))
@@ -161,7 +155,7 @@ impacts_exchange(struct cli *cli, const struct http_exchange *x,
 
 	for (uint32_t i = 0; i < names->count; i++)
 		if (!accept_is_file_choice(names->v[i]))
-			add_accepted(&t, names->v[i]);
+			*array_push(&t.accepted, &t.arena) = names->v[i];
 	if (flag_exists(p, "timeout", FLAG_DURATION))
 		t.wait.timeout_ns = flag_ns(p, "timeout");
 	if (flag_exists(p, "wait-timeout", FLAG_U64))

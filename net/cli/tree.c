@@ -241,3 +241,10 @@ cli_put_warnings(struct cli *cli, const json_t *answer)
 					  json_string_value(warning)));
 	}
 }
+
+struct opt_u64
+tree_version(const json_t *object)
+{
+	return (struct opt_u64){ true,
+				 (uint64_t)tree_i64(object, "Version.Index") };
+}

@@ -14,6 +14,8 @@ json_t *tree_get(const json_t *tree, const char *path);
  * type. */
 const char *tree_str(const json_t *tree, const char *path);
 int64_t tree_i64(const json_t *tree, const char *path);
+/* Returns the version of an object, which an update sends back. */
+struct opt_u64 tree_version(const json_t *object);
 double tree_float(const json_t *tree, const char *path);
 bool tree_bool(const json_t *tree, const char *path);
 int64_t tree_time(const json_t *tree, const char *path); /* ns */

@@ -14,11 +14,6 @@
 
 /* The prefix of the request parameters that carry pins. */
 #define IMAGE_PIN_PARAMETER "pin:"
-/* The parameter that explains why the registry returned no pin. */
-#define IMAGE_PIN_FAILURE "pin-failure"
-/* With this parameter, a client rejects an older version as a substitute when
- * the registry does not answer. */
-#define IMAGE_PIN_NEEDED "current"
 
 /* Returns whether the image is a name without a digest. */
 bool image_pin_is_wanted(const char *image);

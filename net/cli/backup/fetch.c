@@ -72,8 +72,10 @@ leave_temporary(struct cli *cli, struct err *e)
 	if (!is_temporary || !is_empty(cli, "/services") ||
 	    !is_empty(cli, "/secrets"))
 		return 0;
-	return cli_ask(cli, "POST", "/swarm/leave?force=true", NULL, &answer,
-		       e);
+	return cli_ask(cli, "POST",
+		       cli_path(cli, "/swarm/leave",
+				&(struct params){ .force = true }),
+		       NULL, &answer, e);
 }
 
 static int

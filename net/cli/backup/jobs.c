@@ -107,9 +107,11 @@ restic_status(struct cli *cli, const json_t *job)
 				   tree_str(task, "Status.Message")));
 	if (str_eq(tree_str(task, "Status.State"), "running") &&
 	    !tree_bool(task, "Status.Lost"))
-		(void)read_lines(cli,
-				 task_path(cli, job, "/logs?stdout=1&tail=10"),
-				 BACKUP_SAYS_PROGRESS, &lines, &ignored);
+		(void)read_lines(
+			cli,
+			cli_path(cli, task_path(cli, job, "/logs"),
+				 &(struct params){ .out = true, .tail = "10" }),
+			BACKUP_SAYS_PROGRESS, &lines, &ignored);
 	json_decref(task);
 	return lines.count > 0 ? lines.v[lines.count - 1] : text;
 }
@@ -226,7 +228,8 @@ poll_run(struct wait *wait, struct err *e)
 static struct waiting
 waiting_for(struct cli *cli, const char *run, bool shows)
 {
-	const char *path = cli_path(cli, "/backups/jobs", "run", run, NULL);
+	const char *path = cli_path(cli, "/backups/jobs",
+				    &(struct params){ .backup_run = run });
 
 	return (struct waiting){ { cli, poll_run, SEE, .pause_ms = LOOK_MS },
 				 path,
@@ -319,10 +322,11 @@ start(struct cli *cli, const struct backup_request *r, bool is_detached,
 	owned(buf_fini) struct buf body = { 0 };
 
 	model_json_write(&backup_request_type, r, &body);
-	return backup_post(cli,
-			   is_detached ? "/backups/jobs?detached=true"
-				       : "/backups/jobs",
-			   buf_cstr(&body), ret_run, e);
+	return backup_post(
+		cli,
+		cli_path(cli, "/backups/jobs",
+			 &(struct params){ .detached = is_detached }),
+		buf_cstr(&body), ret_run, e);
 }
 
 int
@@ -356,7 +360,9 @@ backup_query(struct cli *cli, const struct backup_request *r,
 		code = err_set(e, -EIO, "%s: %s", backup_word(cli, j),
 			       tree_str(j, "Err"));
 	if (code == 0)
-		code = read_lines(cli, task_path(cli, j, "/logs?stdout=1"),
+		code = read_lines(cli,
+				  cli_path(cli, task_path(cli, j, "/logs"),
+					   &(struct params){ .out = true }),
 				  prefix, ret, e);
 	if (code == 0) /* or else the leader removes it later */
 		(void)cli_ask(cli, "DELETE",

@@ -40,7 +40,9 @@ is_starting(struct cli *cli, const json_t *service)
 	json_auto_t *tasks = NULL;
 	struct err ignored;
 
-	if (cli_get(cli, cli_path(cli, "/tasks", "filters", filters, NULL),
+	if (cli_get(cli,
+		    cli_path(cli, "/tasks",
+			     &(struct params){ .filters = filters }),
 		    &tasks, &ignored) < 0)
 		return false;
 	for (size_t i = 0; i < json_array_size(tasks); i++) {
@@ -62,11 +64,14 @@ poll_recovery(struct wait *w, struct err *e)
 	struct cli *cli = w->cli;
 	owned(buf_fini) struct buf waits = { 0 }, late = { 0 };
 	json_auto_t *all = NULL;
-	const int r =
-		cli_get(cli,
-			cli_path(cli, "/services", "status", "true", "filters",
-				 "{\"label\":[\"" LABEL_PROTECT "\"]}", NULL),
-			&all, e);
+	const int r = cli_get(
+		cli,
+		cli_path(cli, "/services",
+			 &(struct params){
+				 .status = true,
+				 .filters = "{\"label\":[\"" LABEL_PROTECT
+					    "\"]}" }),
+		&all, e);
 
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		const json_t *s = json_array_get(all, i);

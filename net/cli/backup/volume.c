@@ -32,7 +32,8 @@ await_services(struct cli *cli, const struct parsed *p)
 
 	if (flag_bool(p, "detach") || flag_given(p, "as") ||
 	    cli_get(cli,
-		    cli_path(cli, "/swarm/volumes", "name", p->args.v[0], NULL),
+		    cli_path(cli, "/swarm/volumes",
+			     &(struct params){ .name = p->args.v[0] }),
 		    &found, &ignored) < 0)
 		return CLI_OK;
 	rows = tree_get(found, "Volumes");

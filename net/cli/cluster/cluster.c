@@ -142,13 +142,14 @@ cluster_dump(json_t *tree, struct arena *a)
 }
 
 int
-cluster_update(struct cli *cli, const json_t *swarm, const char *query,
-	       struct err *e)
+cluster_update(struct cli *cli, const json_t *swarm,
+	       const struct params *params, struct err *e)
 {
-	const char *path =
-		arena_printf(&cli->arena, "/swarm/update?version=%lld%s%s",
-			     (long long)tree_i64(swarm, "Version.Index"),
-			     query ? "&" : "", str_or(query, ""));
+	const char *path = cli_path(
+		cli,
+		cli_path(cli, "/swarm/update",
+			 &(struct params){ .version = tree_version(swarm) }),
+		params);
 	json_t *spec = tree_get(swarm, "Spec");
 	struct buf answer = { 0 };
 	int r;

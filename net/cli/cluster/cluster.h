@@ -30,12 +30,9 @@ void cluster_edit_settings(const struct parsed *p, json_t *spec);
 int cluster_edit_external(const struct parsed *p, json_t *spec, struct err *e);
 int cluster_read_pem(const char *path, struct arena *a, const char **ret,
 		     struct err *e);
-/*
- * Sends the Spec of swarm, as returned by GET /swarm. query is an additional
- * parameter ("rotateWorkerToken=true") or NULL.
- */
-int cluster_update(struct cli *cli, const json_t *swarm, const char *query,
-		   struct err *e);
+/* Sends the Spec of swarm, as returned by GET /swarm. params may be NULL. */
+int cluster_update(struct cli *cli, const json_t *swarm,
+		   const struct params *params, struct err *e);
 
 /* The parameters with which a node joins or creates a cluster. "" means
  * unset. */

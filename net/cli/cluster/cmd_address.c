@@ -122,8 +122,9 @@ cmd_address_move(struct cli *cli, const struct parsed *p)
 	int rc;
 
 	if (cli_ask(cli, "POST",
-		    cli_path(cli, path, "node", p->args.v[1], NULL), NULL,
-		    &answer, &e) != 0)
+		    cli_path(cli, path,
+			     &(struct params){ .node = p->args.v[1] }),
+		    NULL, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
 	tree = json_loads(buf_cstr(&answer), 0, NULL);
 	rc = finish(cli, p, tree_str(tree, "NodeID"));

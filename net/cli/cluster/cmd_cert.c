@@ -254,9 +254,10 @@ cmd_cert_ls(struct cli *cli, const struct parsed *p)
 static int
 cmd_cert_rm(struct cli *cli, const struct parsed *p)
 {
-	return cli_remove_each(cli, &p->args,
-			       flag_bool(p, "force") ? "/certs?force=true"
-						     : "/certs");
+	return cli_remove_each(
+		cli, &p->args,
+		cli_path(cli, "/certs",
+			 &(struct params){ .force = flag_bool(p, "force") }));
 }
 
 #define NO_WAIT                                                                \

@@ -191,11 +191,12 @@ preview(struct cli *cli, const struct setup *s, struct err *e)
 {
 	struct arena *a = &cli->arena;
 	json_auto_t *all = NULL;
-	int count = cli_get(cli,
-			    cli_path(cli, PATH "/names", "zones",
-				     joined(s->zones, ",", a), "replace",
-				     joined(s->replaced, ",", a), NULL),
-			    &all, e);
+	int count =
+		cli_get(cli,
+			cli_path(cli, PATH "/names",
+				 &(struct params){ .zones = s->zones,
+						   .replace = s->replaced }),
+			&all, e);
 
 	for (size_t i = 0; count >= 0 && i < json_array_size(all); i++) {
 		const json_t *row = json_array_get(all, i);

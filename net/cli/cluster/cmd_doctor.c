@@ -163,11 +163,14 @@ ask(struct doctor *d, const struct parsed *p)
 	struct buf body = { 0 };
 	int rc;
 
-	x.path = cli_path(d->cli, "/swarm/doctor", "node",
-			  *node != '\0' ? node : NULL, "addr",
-			  p->args.count > 0 ? p->args.v[0] : NULL, "production",
-			  "1", "encryption",
-			  flag_bool(p, "encryption") ? "1" : NULL, NULL);
+	x.path = cli_path(
+		d->cli, "/swarm/doctor",
+		&(struct params){
+			.node = node,
+			.addr = p->args.count > 0 ? p->args.v[0] : NULL,
+			.production = true,
+			.encryption = flag_bool(p, "encryption"),
+		});
 	d->lines.object = on_object;
 	d->lines.ctx = d;
 	rc = cli_exchange(d->cli, &x, &body, &d->e);

@@ -17,8 +17,10 @@ rotate_token(struct cli *cli, bool manager, struct err *e)
 
 	if (rc == 0)
 		rc = cluster_update(cli, swarm,
-				    manager ? "rotateManagerToken=true"
-					    : "rotateWorkerToken=true",
+				    &(struct params){
+					    .rotate_manager_token = manager,
+					    .rotate_worker_token = !manager,
+				    },
 				    e);
 	json_decref(swarm);
 	return rc;
@@ -93,8 +95,9 @@ rotate_key(struct cli *cli, struct err *e)
 		rc = err_set(e, -EINVAL,
 			     "cannot rotate because autolock is not turned on");
 	if (rc == 0)
-		rc = cluster_update(cli, swarm, "rotateManagerUnlockKey=true",
-				    e);
+		rc = cluster_update(
+			cli, swarm,
+			&(struct params){ .rotate_unlock_key = true }, e);
 	json_decref(swarm);
 	return rc;
 }

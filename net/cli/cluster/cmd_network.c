@@ -109,10 +109,10 @@ get_network(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
 static int
 get_verbose(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
 {
-	return cli_ask(
-		cli, "GET",
-		cli_path(cli, network_path(cli, ref), "verbose", "true", NULL),
-		NULL, ret, e);
+	return cli_ask(cli, "GET",
+		       cli_path(cli, network_path(cli, ref),
+				&(struct params){ .verbose = true }),
+		       NULL, ret, e);
 }
 
 static int
@@ -215,8 +215,8 @@ cmd_network_prune(struct cli *cli, const struct parsed *p)
 		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
-			     cli_path(cli, "/networks/prune", "filters",
-				      filters, NULL),
+			     cli_path(cli, "/networks/prune",
+				      &(struct params){ .filters = filters }),
 			     NULL, &body, &e);
 	if (rc == 0)
 		put_pruned(cli, &body);

@@ -68,8 +68,10 @@ try_handshake(struct cli *cli, const char *name, const struct buf *created)
 	json_t *answer = json_loadb(created->p, created->len, 0, NULL);
 	const bool can_connect = tree_bool(answer, "CanConnect");
 	const char *path =
-		arena_printf(&cli->arena, "/receivers/%s/test?connect=1",
-			     cli_escape(cli, name));
+		cli_path(cli,
+			 arena_printf(&cli->arena, "/receivers/%s/test",
+				      cli_escape(cli, name)),
+			 &(struct params){ .connect = true });
 	owned(buf_fini) struct buf ignored = { 0 };
 	struct err e = { 0 };
 

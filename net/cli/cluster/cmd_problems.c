@@ -377,8 +377,9 @@ cmd_problems(struct cli *cli, const struct parsed *p)
 	if (!flag_given(p, "acknowledge"))
 		return list_problems(cli, p);
 	return cli_ask(cli, "POST",
-		       cli_path(cli, "/swarm/problems/acknowledge", "name",
-				flag_str(p, "acknowledge"), NULL),
+		       cli_path(cli, "/swarm/problems/acknowledge",
+				&(struct params){
+					.name = flag_str(p, "acknowledge") }),
 		       NULL, &body, &e) < 0
 		       ? cli_fail_err(cli, &e)
 		       : CLI_OK;

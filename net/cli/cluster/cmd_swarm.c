@@ -96,8 +96,9 @@ cluster_ask_started(struct cli *cli, const char *path, const char *body,
 static const char *
 with_docker(struct cli *cli, const struct parsed *p, const char *path)
 {
-	return cli_path(cli, path, "dockerSocket",
-			flag_bool(p, "docker-socket") ? "true" : NULL, NULL);
+	return cli_path(cli, path,
+			&(struct params){ .docker_socket = flag_bool(
+						  p, "docker-socket") });
 }
 
 /* Adds the flag that helps, which the daemon does not know. */
@@ -347,7 +348,10 @@ warn_of_kept(struct cli *cli)
 	struct err ignored;
 	size_t count;
 
-	if (cli_get(cli, "/containers/json?all=true", &list, &ignored) < 0)
+	if (cli_get(cli,
+		    cli_path(cli, "/containers/json",
+			     &(struct params){ .all = true }),
+		    &list, &ignored) < 0)
 		return;
 	count = json_array_size(list);
 	json_decref(list);
@@ -363,11 +367,12 @@ cmd_leave(struct cli *cli, const struct parsed *p)
 {
 	struct buf answer = { 0 };
 	struct err e = { 0 };
-	int rc = leaving_ask(cli, "POST",
-			     cli_path(cli, "/swarm/leave", "force",
-				      flag_bool(p, "force") ? "true" : NULL,
-				      "announce", "true", NULL),
-			     &answer, &e);
+	int rc = leaving_ask(
+		cli, "POST",
+		cli_path(cli, "/swarm/leave",
+			 &(struct params){ .force = flag_bool(p, "force"),
+					   .announce = true }),
+		&answer, &e);
 
 	buf_fini(&answer);
 	if (rc != 0)
@@ -384,17 +389,6 @@ any_flag(const struct parsed *p)
 		if (p->flags[i].given)
 			return true;
 	return false;
-}
-
-/* The data port belongs to the cluster but not to its spec, so it is a query
- * parameter. */
-static const char *
-data_port(struct cli *cli, const struct parsed *p)
-{
-	if (!flag_given(p, "data-path-port"))
-		return NULL;
-	return arena_printf(&cli->arena, "dataPathPort=%llu",
-			    (unsigned long long)flag_u64(p, "data-path-port"));
 }
 
 static bool
@@ -453,7 +447,11 @@ cmd_update(struct cli *cli, const struct parsed *p)
 		newly = newly && tree_bool(swarm, autolock);
 	}
 	if (rc == 0)
-		rc = cluster_update(cli, swarm, data_port(cli, p), &e);
+		rc = cluster_update(
+			cli, swarm,
+			&(struct params){ .data_path_port = flag_opt_u64(
+						  p, "data-path-port") },
+			&e);
 	json_decref(swarm);
 	if (rc == 0)
 		fputs("Swarm updated.\n", cli->out);

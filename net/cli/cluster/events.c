@@ -16,7 +16,7 @@ struct events {
 	struct template *tmpl; /* NULL: Docker's default format */
 	struct lines lines;
 	bool has_objects;
-	char version[24]; /* to resume from; or empty */
+	struct opt_u64 version; /* to resume from */
 	int rc;
 	struct err e;
 };
@@ -85,8 +85,9 @@ on_object(void *ctx, json_t *event, struct err *e)
 	int rc = 0;
 
 	if (ev->has_objects)
-		snprintf(ev->version, sizeof(ev->version), "%lld",
-			 (long long)tree_i64(event, "Version"));
+		ev->version =
+			(struct opt_u64){ true, (uint64_t)tree_i64(event,
+								   "Version") };
 	if (ev->tmpl == NULL) {
 		put_event(ev->cli->out, event);
 	} else {
@@ -129,8 +130,12 @@ stream(struct events *ev, const struct parsed *p)
 	if (rc != 0)
 		return rc;
 	x.path = cli_path(ev->cli, ev->has_objects ? "/watch" : "/events",
-			  "sinceVersion", str_or(ev->version, NULL), "since",
-			  since, "until", until, "filters", filters, NULL);
+			  &(struct params){
+				  .since_version = ev->version,
+				  .since = since,
+				  .until = until,
+				  .filters = filters,
+			  });
 	ev->lines.object = on_object;
 	ev->lines.ctx = ev;
 	rc = cli_exchange(ev->cli, &x, &body, &ev->e);
@@ -152,9 +157,7 @@ cmd_events(struct cli *cli, const struct parsed *p)
 	if (ev.has_objects && flag_given(p, "since"))
 		return cli_fail(cli, "--since cannot be used with --objects: "
 				     "use --since-version");
-	if (flag_given(p, "since-version"))
-		snprintf(ev.version, sizeof(ev.version), "%llu",
-			 (unsigned long long)flag_u64(p, "since-version"));
+	ev.version = flag_opt_u64(p, "since-version");
 	if (ev.has_objects)
 		format = str_or(format, "json");
 	if (*format != '\0' && format_compile(format, &ev.tmpl, &ev.e) != 0) {

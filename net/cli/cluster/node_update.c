@@ -26,9 +26,10 @@ read_node(struct cli *cli, const char *ref, json_t **ret, struct err *e)
 		ret, e);
 }
 
-/* query is "", or begins with "&". */
+/* params may be NULL. */
 static int
-send_node(struct cli *cli, const json_t *node, const char *query, struct err *e)
+send_node(struct cli *cli, const json_t *node, const struct params *params,
+	  struct err *e)
 {
 	struct arena *a = &cli->arena;
 	json_t *spec = tree_get(node, "Spec");
@@ -39,9 +40,11 @@ send_node(struct cli *cli, const json_t *node, const char *query, struct err *e)
 	if (!json_is_object(spec))
 		return err_set(e, -EPROTO,
 			       "the daemon returned a node without a spec");
-	path = arena_printf(a, "/nodes/%s/update?version=%lld%s",
-			    cli_escape(cli, tree_str(node, "ID")),
-			    (long long)tree_i64(node, "Version.Index"), query);
+	path = arena_printf(a, "/nodes/%s/update",
+			    cli_escape(cli, tree_str(node, "ID")));
+	path = cli_path(cli, path,
+			&(struct params){ .version = tree_version(node) });
+	path = cli_path(cli, path, params);
 	rc = cli_ask(cli, "POST", path, cluster_dump(json_incref(spec), a),
 		     &answer, e);
 	buf_fini(&answer);
@@ -109,7 +112,7 @@ edit_node(const struct parsed *p, json_t *node, struct arena *a, struct err *e)
  * ID, or NULL after printing the error. */
 static const char *
 update(struct cli *cli, const struct parsed *p, const char *availability,
-       const char *query)
+       const struct params *params)
 {
 	const char *id = NULL;
 	struct err e = { 0 };
@@ -125,7 +128,7 @@ update(struct cli *cli, const struct parsed *p, const char *availability,
 				 json_string(availability));
 		else if (rc == 0)
 			rc = edit_node(p, node, &cli->arena, &e);
-		if (rc == 0 && send_node(cli, node, query, &e) == 0)
+		if (rc == 0 && send_node(cli, node, params, &e) == 0)
 			id = arena_strdup(&cli->arena, tree_str(node, "ID"));
 		json_decref(node);
 	}
@@ -146,7 +149,7 @@ confirm(struct cli *cli, const struct parsed *p, const char *id)
 static int
 cmd_node_update(struct cli *cli, const struct parsed *p)
 {
-	return confirm(cli, p, update(cli, p, NULL, ""));
+	return confirm(cli, p, update(cli, p, NULL, NULL));
 }
 
 /* ---- drain, activate, pause ------------------------------------------ */
@@ -159,7 +162,7 @@ cmd_node_drain(struct cli *cli, const struct parsed *p)
 	const char *ref = p->args.v[0];
 	const char *id =
 		update(cli, p, "drain",
-		       keeps ? "&keepVolumes=true" : "&keepVolumes=false");
+		       &(struct params){ .keep_volumes = keeps ? YES : NO });
 	json_auto_t *node = NULL;
 	struct err ignored;
 	int rc;
@@ -190,16 +193,18 @@ cmd_node_activate(struct cli *cli, const struct parsed *p)
 	struct arena *a = &cli->arena;
 	bool back = flag_bool(p, "bring-back");
 	const char *ref = p->args.v[0];
-	const char *id =
-		update(cli, p, "active", back ? "&bringBack=true" : "");
+	const char *id = update(cli, p, "active",
+				&(struct params){ .bring_back = back });
 
 	if (id == NULL || !back)
 		return confirm(cli, p, id);
 	return steps_wait(
 		cli,
 		&(struct steps){
-			arena_printf(a, "/nodes/%s/drain?back=1",
-				     cli_escape(cli, id)),
+			cli_path(cli,
+				 arena_printf(a, "/nodes/%s/drain",
+					      cli_escape(cli, id)),
+				 &(struct params){ .back = true }),
 			flag_ns(p, "timeout"),
 			arena_printf(a, "node %s has its tasks back", ref),
 			arena_printf(a,
@@ -213,7 +218,7 @@ cmd_node_activate(struct cli *cli, const struct parsed *p)
 static int
 cmd_node_pause(struct cli *cli, const struct parsed *p)
 {
-	return confirm(cli, p, update(cli, p, "pause", ""));
+	return confirm(cli, p, update(cli, p, "pause", NULL));
 }
 
 /* ---- promote, demote ------------------------------------------------- */
@@ -274,7 +279,7 @@ change_role(struct cli *cli, const char *ref, const char *role,
 			cli_clean(a, tree_str(node, "ID")), role);
 	} else if (rc == 0) {
 		tree_set(node, "Spec.Role", json_string(role));
-		rc = send_node(cli, node, "", e);
+		rc = send_node(cli, node, NULL, e);
 		if (rc == 0) {
 			await_role(cli, ref, tree_str(node, "ID"), role);
 			fprintf(cli->out, "%s %s %s.\n", done[0],
@@ -332,22 +337,28 @@ ask_removal(struct cli *cli, const char *path, json_t **ret, struct err *e)
 /* With "warn", the leader removes the node only if it has nothing to warn of.
  */
 static int
-remove_node(struct cli *cli, const char *ref, const char *force, struct err *e)
+remove_node(struct cli *cli, const char *ref, bool force, struct err *e)
 {
 	const char *path =
 		arena_printf(&cli->arena, "/nodes/%s", cli_escape(cli, ref));
 	json_auto_t *first = NULL, *second = NULL;
 	int rc = ask_removal(cli,
-			     cli_path(cli, path, "force", force, "announce",
-				      force, "warn", "true", NULL),
+			     cli_path(cli, path,
+				      &(struct params){
+					      .force = force,
+					      .announce = force,
+					      .warn = true,
+				      }),
 			     &first, e);
 
 	cli_put_warnings(cli, first);
 	if (rc == 0 && json_is_true(tree_get(first, "OnlyWarned")))
-		rc = ask_removal(cli,
-				 cli_path(cli, path, "force", force, "announce",
-					  force, NULL),
-				 &second, e);
+		rc = ask_removal(
+			cli,
+			cli_path(cli, path,
+				 &(struct params){ .force = force,
+						   .announce = force }),
+			&second, e);
 	if (!json_equal(tree_get(first, "Warnings"),
 			tree_get(second, "Warnings")))
 		cli_put_warnings(cli, second);
@@ -357,7 +368,7 @@ remove_node(struct cli *cli, const char *ref, const char *force, struct err *e)
 static int
 cmd_node_rm(struct cli *cli, const struct parsed *p)
 {
-	const char *force = flag_bool(p, "force") ? "true" : NULL;
+	const bool force = flag_bool(p, "force");
 	struct buf errors = { 0 };
 	int rc = CLI_OK;
 

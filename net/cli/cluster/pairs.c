@@ -77,11 +77,12 @@ test_once(struct cli *cli, enum pairs_goal goal, struct test *t, struct err *e)
 {
 	owned(lines_fini) struct lines lines = { .object = on_line, .ctx = t };
 	owned(buf_fini) struct buf body = { 0 };
-	int r = cli_ask(cli, "GET",
-			cli_path(cli, "/swarm/doctor", "encryption",
-				 goal == PAIRS_COULD_ENCRYPT ? "1" : NULL,
-				 NULL),
-			NULL, &body, e);
+	int r = cli_ask(
+		cli, "GET",
+		cli_path(cli, "/swarm/doctor",
+			 &(struct params){ .encryption = goal ==
+							 PAIRS_COULD_ENCRYPT }),
+		NULL, &body, e);
 
 	t->is_busy = r == -EAGAIN;
 	if (r == 0)

@@ -78,10 +78,12 @@ read_events(struct source *s, struct cli *cli, struct err *e)
 	if (s->since_ns >= now)
 		return 0;
 	rc = cli_ask(cli, "GET",
-		     cli_path(cli, "/events", "since",
-			      time_param(cli, s->since_ns), "until",
-			      time_param(cli, now), "filters", SWARM_ONLY,
-			      NULL),
+		     cli_path(cli, "/events",
+			      &(struct params){
+				      .since = time_param(cli, s->since_ns),
+				      .until = time_param(cli, now),
+				      .filters = SWARM_ONLY,
+			      }),
 		     NULL, &body, e);
 	if (rc == 0)
 		rc = lines_add(&lines, buf_cstr(&body), body.len, e);
@@ -142,9 +144,15 @@ read_all(struct source *s, struct err *e)
 	rc = read_clock(s, &cli, e);
 	read_problems(s, &cli);
 	if (rc == 0)
-		rc = read_list(&cli, "/nodes?usage=true", &s->nodes, e);
+		rc = read_list(&cli,
+			       cli_path(&cli, "/nodes",
+					&(struct params){ .usage = true }),
+			       &s->nodes, e);
 	if (rc == 0)
-		rc = read_list(&cli, "/services?status=true&summary=true",
+		rc = read_list(&cli,
+			       cli_path(&cli, "/services",
+					&(struct params){ .status = true,
+							  .summary = true }),
 			       &s->services, e);
 	if (rc == 0)
 		rc = read_events(s, &cli, e);

@@ -137,7 +137,7 @@ cmd_restart(struct cli *cli, const struct parsed *p)
 
 static int
 send_to_each(struct verb *v, const struct strings *names, const char *what,
-	     const char *query)
+	     const struct params *params)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
 	struct arena *a = &v->cli->arena;
@@ -155,8 +155,10 @@ send_to_each(struct verb *v, const struct strings *names, const char *what,
 		    (r->is_one_off && !str_eq(what, "kill")))
 			continue;
 		if (cli_ask(v->cli, "POST",
-			    replica_path(v, r,
-					 arena_printf(a, "/%s%s", what, query)),
+			    cli_path(v->cli,
+				     replica_path(v, r,
+						  arena_printf(a, "/%s", what)),
+				     params),
 			    NULL, &body, &v->e) < 0)
 			rc = verb_fail(v);
 		else
@@ -177,7 +179,7 @@ cmd_pause(struct cli *cli, const struct parsed *p)
 		return verb_fail(&v);
 	names = verb_targets(&v);
 	return send_to_each(&v, &names, p->command->path + sizeof("compose"),
-			    "");
+			    NULL);
 }
 
 /* Otherwise the cluster would take the exits for crashes, and restart the
@@ -194,7 +196,7 @@ kill_for_good(struct verb *v, const struct strings *names)
 		return CLI_OK;
 	if (replicas_ask(v, names, &all) < 0)
 		return verb_fail(v);
-	v->options.stop_timeout = "0";
+	v->options.stop_timeout = (struct opt_i64){ true, 0 };
 	o = v->options;
 	o.name = v->name;
 	o.detaches = true;
@@ -230,7 +232,7 @@ cmd_kill(struct cli *cli, const struct parsed *p)
 		return kill_for_good(&v, &names);
 	return send_to_each(
 		&v, &names, "kill",
-		cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
+		&(struct params){ .signal = flag_str(p, "signal") });
 }
 
 const struct command compose_control_commands[] = {

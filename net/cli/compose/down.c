@@ -75,7 +75,7 @@ down_project(struct verb *v)
 		return CLI_OK;
 	if (!may_remove(v))
 		return stop_instead(v, &v->present);
-	if (v->options.stop_timeout != NULL &&
+	if (v->options.stop_timeout.set &&
 	    verb_control(v, VERB_STOP, &v->present) != CLI_OK)
 		return CLI_FAILED;
 	return stack_take_down(v->cli, v->name);
@@ -118,7 +118,8 @@ delete_volume(struct verb *v, const struct project_volume *x)
 	struct arena *a = &v->cli->arena;
 	struct release w = { { v->cli, poll_release, .timeout_ns = RELEASE_NS,
 			       .pause_ms = 200 },
-			     cli_path(v->cli, x->path, "report", "1", NULL) };
+			     cli_path(v->cli, x->path,
+				      &(struct params){ .report = true }) };
 	int r;
 
 	cli_put(v->is_dry ? v->cli->out : v->cli->err,

@@ -89,12 +89,13 @@ download(struct verb *v, const struct place *from, const char *stage)
 	struct cli *cli = v->cli;
 	struct copy c = { cli, .from.container = from->volume,
 			  .quiet = !cli->err_tty };
-	const char *request =
-		cli_path(cli,
-			 arena_printf(&cli->arena, "/volumes/%s/export",
-				      cli_escape(cli, from->volume)),
-			 "path", from->path, "node",
-			 from->at != NULL ? from->at->node_id : NULL, NULL);
+	const char *request = cli_path(
+		cli,
+		arena_printf(&cli->arena, "/volumes/%s/export",
+			     cli_escape(cli, from->volume)),
+		&(struct params){ .path = from->path,
+				  .node = from->at != NULL ? from->at->node_id
+							   : NULL });
 	const int r = copy_unpack(&c, request, stage, &v->e);
 
 	if (!c.quiet)

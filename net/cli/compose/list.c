@@ -110,8 +110,10 @@ cmd_ls(struct cli *cli, const struct parsed *p)
 
 	if (*filter != '\0' && !str_starts(filter, "name="))
 		return cli_fail(cli, "--filter takes only name=REGEX");
-	if (cli_get_each(cli, "/services?status=true", count_service, &all,
-			 &e) < 0)
+	if (cli_get_each(cli,
+			 cli_path(cli, "/services",
+				  &(struct params){ .status = true }),
+			 count_service, &all, &e) < 0)
 		return cli_fail_err(cli, &e);
 	filter += *filter != '\0' ? strlen("name=") : 0;
 	names = patterns_new(*filter != '\0' ? &(struct strings){ &filter, 1 }

@@ -86,9 +86,12 @@ send_sources(struct verb *v, const struct stack *s, bool dry_run,
 	model_json_write(&stack_type, s, &body);
 	buf_clear(ret_body);
 	return cli_ask(cli, "POST",
-		       cli_path(cli, path, "dry-run", dry_run ? "true" : NULL,
-				"t", v->options.stop_timeout, "message",
-				"changed secrets or configs", NULL),
+		       cli_path(cli, path,
+				&(struct params){
+					.dry_run = dry_run,
+					.timeout_s = v->options.stop_timeout,
+					.message = "changed secrets or configs",
+				}),
 		       buf_cstr(&body), ret_body, &v->e);
 }
 

@@ -187,10 +187,8 @@ begin(struct verb *v, struct cli *cli, const struct parsed *p,
 			    .out_tty = cli->out_tty };
 	read_project_flags(v);
 	v->options.named = named;
-	if (flag_exists(p, "timeout", FLAG_U64) && flag_given(p, "timeout"))
-		v->options.stop_timeout = arena_printf(
-			&cli->arena, "%llu",
-			(unsigned long long)flag_u64(p, "timeout"));
+	if (flag_exists(p, "timeout", FLAG_U64))
+		v->options.stop_timeout = flag_seconds(p, "timeout");
 	if (flag_exists(p, "wait-timeout", FLAG_U64))
 		v->options.timeout_ns =
 			(int64_t)min_u64(flag_u64(p, "wait-timeout"),

@@ -140,8 +140,11 @@ stream_events(struct events *ev)
 	x.path = cli_path(v->cli,
 			  stack_list_path(v->cli, "/events", v->name,
 					  &(struct strings){ &row, 1 }),
-			  SOCKET_SCOPE_CLUSTER, "1", "since", since, "until",
-			  until, NULL);
+			  &(struct params){
+				  .cluster = true,
+				  .since = since,
+				  .until = until,
+			  });
 	ev->lines = (struct lines){ .object = put_event, .ctx = ev };
 	r = cli_exchange(v->cli, &x, &body, &v->e);
 	lines_fini(&ev->lines);

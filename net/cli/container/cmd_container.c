@@ -26,7 +26,7 @@ show(struct cli *cli, const char *name, const struct buf *answer)
 
 static int
 each(struct cli *cli, const struct parsed *p, const char *method,
-     const char *verb, const char *query)
+     const char *verb, const struct params *params)
 {
 	int code = CLI_OK;
 
@@ -37,11 +37,14 @@ each(struct cli *cli, const struct parsed *p, const char *method,
 		int rc = container_named(cli, p->args.v[i], &id, &e);
 
 		if (rc == 0)
-			rc = cli_ask(
-				cli, method,
-				arena_printf(&cli->arena, "/containers/%s%s%s",
-					     cli_escape(cli, id), verb, query),
-				NULL, &answer, &e);
+			rc = cli_ask(cli, method,
+				     cli_path(cli,
+					      arena_printf(&cli->arena,
+							   "/containers/%s%s",
+							   cli_escape(cli, id),
+							   verb),
+					      params),
+				     NULL, &answer, &e);
 		if (rc == 0)
 			show(cli, p->args.v[i], &answer);
 		else
@@ -51,56 +54,58 @@ each(struct cli *cli, const struct parsed *p, const char *method,
 }
 
 /* "stop" and "restart" have the same flags. */
-static const char *
-how_to_stop(struct cli *cli, const struct parsed *p)
+static int
+stop_each(struct cli *cli, const struct parsed *p, const char *verb)
 {
-	return cli_path(cli, "", "signal",
-			flag_given(p, "signal") ? flag_str(p, "signal") : NULL,
-			"t", flag_given(p, "time") ? flag_str(p, "time") : NULL,
-			NULL);
+	const struct params params = {
+		.signal = flag_text(p, "signal"),
+		.timeout_s = flag_seconds(p, "time"),
+	};
+
+	return each(cli, p, "POST", verb, &params);
 }
 
 static int
 cmd_container_start(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/start", "");
+	return each(cli, p, "POST", "/start", NULL);
 }
 
 static int
 cmd_container_stop(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/stop", how_to_stop(cli, p));
+	return stop_each(cli, p, "/stop");
 }
 
 static int
 cmd_container_restart(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/restart", how_to_stop(cli, p));
+	return stop_each(cli, p, "/restart");
 }
 
 static int
 cmd_container_pause(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/pause", "");
+	return each(cli, p, "POST", "/pause", NULL);
 }
 
 static int
 cmd_container_unpause(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/unpause", "");
+	return each(cli, p, "POST", "/unpause", NULL);
 }
 
 static int
 cmd_container_kill(struct cli *cli, const struct parsed *p)
 {
 	return each(cli, p, "POST", "/kill",
-		    cli_path(cli, "", "signal", flag_str(p, "signal"), NULL));
+		    &(struct params){ .signal = flag_str(p, "signal") });
 }
 
 static int
 cmd_container_wait(struct cli *cli, const struct parsed *p)
 {
-	return each(cli, p, "POST", "/wait", "");
+	return each(cli, p, "POST", "/wait", NULL);
 }
 
 static int
@@ -117,7 +122,7 @@ cmd_container_rename(struct cli *cli, const struct parsed *p)
 				      arena_printf(&cli->arena,
 						   "/containers/%s/rename",
 						   cli_escape(cli, id)),
-				      "name", p->args.v[1], NULL),
+				      &(struct params){ .name = p->args.v[1] }),
 			     NULL, &ignored, &e);
 	return rc < 0 ? cli_fail_err(cli, &e) : CLI_OK;
 }
@@ -130,10 +135,11 @@ get(struct cli *cli, const char *ref, bool size, struct buf *ret, struct err *e)
 
 	return rc < 0 ? rc
 		      : cli_ask(cli, "GET",
-				arena_printf(&cli->arena,
-					     "/containers/%s/json%s",
-					     cli_escape(cli, id),
-					     size ? "?size=1" : ""),
+				cli_path(cli,
+					 arena_printf(&cli->arena,
+						      "/containers/%s/json",
+						      cli_escape(cli, id)),
+					 &(struct params){ .size = size }),
 				NULL, ret, e);
 }
 
@@ -161,9 +167,10 @@ static int
 cmd_container_rm(struct cli *cli, const struct parsed *p)
 {
 	return each(cli, p, "DELETE", "",
-		    cli_path(cli, "", "force",
-			     flag_bool(p, "force") ? "1" : NULL, "v",
-			     flag_bool(p, "volumes") ? "1" : NULL, NULL));
+		    &(struct params){
+			    .force = flag_bool(p, "force"),
+			    .drop_volumes = flag_bool(p, "volumes"),
+		    });
 }
 
 static int
@@ -187,8 +194,8 @@ cmd_container_prune(struct cli *cli, const struct parsed *p)
 					      : "")))
 		return CLI_OK; /* declining is not an error, as in Docker */
 	if (cli_ask(cli, "POST",
-		    cli_path(cli, "/containers/prune", "filters", filters,
-			     NULL),
+		    cli_path(cli, "/containers/prune",
+			     &(struct params){ .filters = filters }),
 		    NULL, &answer, &e) != 0)
 		return cli_fail_err(cli, &e);
 	tree = json_loadb(answer.p, answer.len, 0, NULL);

@@ -83,9 +83,11 @@ reach(struct cli *cli, const char *id, uint16_t port, struct buf *first,
 {
 	const struct http_exchange x = {
 		.method = "POST",
-		.path = arena_printf(&cli->arena,
-				     "/containers/%s/forward?port=%u",
-				     cli_escape(cli, id), port),
+		.path = cli_path(cli,
+				 arena_printf(&cli->arena,
+					      "/containers/%s/forward",
+					      cli_escape(cli, id)),
+				 &(struct params){ .port = { true, port } }),
 		.upgrade = true,
 	};
 

@@ -231,7 +231,7 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 {
 	int64_t last = flag_i64(p, "last");
 	const char *format = flag_str(p, "format");
-	const char *filters = NULL, *limit = NULL;
+	const char *filters = NULL;
 	/* The host has to read all files of the containers for it. */
 	bool size = flag_bool(p, "size") || strstr(format, ".Size") != NULL;
 	json_t *list = NULL;
@@ -240,16 +240,16 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 
 	if (flag_bool(p, "latest") && last == -1)
 		last = 1;
-	if (last > 0)
-		limit = arena_printf(&cli->arena, "%lld", (long long)last);
 	if (rc == 0)
 		rc = cli_get(cli,
-			     cli_path(cli, "/containers/json", "all",
-				      flag_bool(p, "all") ? "1" : NULL, "limit",
-				      limit, "filters", filters, "size",
-				      size ? "1" : NULL, "system",
-				      flag_bool(p, "system") ? "1" : NULL,
-				      NULL),
+			     cli_path(cli, "/containers/json",
+				      &(struct params){
+					      .all = flag_bool(p, "all"),
+					      .limit = { last > 0, last },
+					      .filters = filters,
+					      .size = size,
+					      .system = flag_bool(p, "system"),
+				      }),
 			     &list, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);

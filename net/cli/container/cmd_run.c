@@ -183,13 +183,15 @@ create(struct run *r, const struct parsed *p, const struct service_spec *spec,
 
 	model_json_write(&service_spec_type, spec, &body);
 	rc = cli_ask(r->cli, "POST",
-		     cli_path(r->cli, "/tasks/create", "name",
-			      *flag_str(p, "name") != '\0' ? flag_str(p, "name")
-							   : NULL,
-			      "rm", flag_bool(p, "rm") ? "1" : NULL, "detach",
-			      r->detach ? "1" : NULL, "restart",
-			      r->restart.policy, "retries", r->restart.retries,
-			      "run", r->starts ? "1" : NULL, NULL),
+		     cli_path(r->cli, "/tasks/create",
+			      &(struct params){
+				      .name = flag_str(p, "name"),
+				      .auto_remove = flag_bool(p, "rm"),
+				      .detach = r->detach,
+				      .restart = r->restart.policy,
+				      .retries = r->restart.retries,
+				      .for_run = r->starts,
+			      }),
 		     buf_cstr(&body), &answer, e);
 	if (rc < 0)
 		return rc;
@@ -365,12 +367,16 @@ attach(struct run *r, struct container_stream *s, struct err *e)
 {
 	const struct http_exchange x = {
 		.method = "POST",
-		.path = cli_path(
-			r->cli, path_of(r, "attach"), "stream", "1", "stdout",
-			"1", "stderr", "1", "marksEnd", "1", "thisRun", "1",
-			"stdin", r->input ? "1" : "0", "detachKeys",
-			str_empty(r->detach_keys) ? NULL : r->detach_keys,
-			NULL),
+		.path = cli_path(r->cli, path_of(r, "attach"),
+				 &(struct params){
+					 .stream = YES,
+					 .out = true,
+					 .err = true,
+					 .marks_end = true,
+					 .this_run = true,
+					 .in = r->input,
+					 .detach_keys = r->detach_keys,
+				 }),
 		.upgrade = true,
 	};
 	int rc;
@@ -419,8 +425,8 @@ read_code(struct run *r, int *ret, struct err *e)
 	if (rc < 0 || r->left)
 		return rc;
 	rc = cli_ask(r->cli, "POST",
-		     cli_path(r->cli, path_of(r, "wait"), "finished",
-			      r->ended_before, NULL),
+		     cli_path(r->cli, path_of(r, "wait"),
+			      &(struct params){ .finished = r->ended_before }),
 		     NULL, &answer, e);
 	it = json_loadb(answer.p, answer.len, 0, NULL);
 	if (rc == 0 && !json_is_integer(tree_get(it, "StatusCode")))

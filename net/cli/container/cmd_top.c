@@ -82,12 +82,13 @@ struct seen { /* a container, and its last sample */
 static int
 read_sample(struct cli *cli, const char *id, json_t **ret, struct err *e)
 {
-	return cli_get(cli,
-		       arena_printf(&cli->arena,
-				    "/containers/%s/stats?stream=false"
-				    "&one-shot=true",
-				    cli_escape(cli, id)),
-		       ret, e);
+	return cli_get(
+		cli,
+		cli_path(cli,
+			 arena_printf(&cli->arena, "/containers/%s/stats",
+				      cli_escape(cli, id)),
+			 &(struct params){ .stream = NO, .one_shot = true }),
+		ret, e);
 }
 
 /* The part of one processor that it used between two samples. */

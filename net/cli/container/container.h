@@ -34,11 +34,11 @@ struct container_stream {
 	struct buf first; /* data that arrived with the response */
 	bool tty;	  /* the container has a terminal */
 	bool input;	  /* pass stdin on */
-	/* Requests the terminal's size, as "POST PATH?h=..&w=..". */
+	/* The path that sets the terminal's size. */
 	const char *resize;
 	const char *name; /* of the container, for the user */
-	/* The path for forwarding signals to the container, as "POST
-	 * PATH?signal=..". If NULL, signals terminate this program. */
+	/* The path for forwarding signals to the container. If NULL, signals
+	 * terminate this program. */
 	const char *kill;
 	/* SIGHUP and SIGTERM are not forwarded, but end the stream with
 	 * -ECONNRESET. They mean that a login session has ended, not that the

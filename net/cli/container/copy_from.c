@@ -66,7 +66,8 @@ download(struct receiving *s, struct err *e)
 						    &c->cli->arena,
 						    "/containers/%s/archive",
 						    c->id),
-					    "path", c->from.path, NULL),
+					    &(struct params){
+						    .path = c->from.path }),
 		.piece = on_piece,
 		.ctx = s,
 	};

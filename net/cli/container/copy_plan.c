@@ -83,7 +83,7 @@ ask(struct copy *c, const char *path, json_t **ret, struct err *e)
 		.path = cli_path(c->cli,
 				 arena_printf(&c->cli->arena,
 					      "/containers/%s/archive", c->id),
-				 "path", path, NULL),
+				 &(struct params){ .path = path }),
 		.path_stat = &head,
 	};
 	int rc = cli_exchange(c->cli, &x, &ignored, e);

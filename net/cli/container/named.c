@@ -102,8 +102,9 @@ tasks_of(struct cli *cli, struct asked *q, json_t **ret, struct err *e)
 		rc = cli_filters(cli, &filter, &filters, e);
 	return rc < 0 ? rc
 		      : cli_get(cli,
-				cli_path(cli, "/tasks", "filters", filters,
-					 NULL),
+				cli_path(
+					cli, "/tasks",
+					&(struct params){ .filters = filters }),
 				ret, e);
 }
 
@@ -202,8 +203,8 @@ find_here(struct cli *cli, const struct asked *q, const char **ret_id,
 	rc = cli_filters(cli, &filter, &filters, e);
 	if (rc == 0)
 		rc = cli_get(cli,
-			     cli_path(cli, "/containers/json", "filters",
-				      filters, NULL),
+			     cli_path(cli, "/containers/json",
+				      &(struct params){ .filters = filters }),
 			     &list, e);
 	if (rc == 0 && json_array_size(list) != 1 &&
 	    (q->choice != ANY || json_array_size(list) == 0))

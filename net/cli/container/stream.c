@@ -45,8 +45,11 @@ container_stream_resize(struct cli *cli, const struct container_stream *s)
 
 	if (s->resize == NULL || ioctl(cli->in_fd, TIOCGWINSZ, &size) < 0)
 		return;
-	path = arena_printf(&cli->arena, "%s?h=%u&w=%u", s->resize, size.ws_row,
-			    size.ws_col);
+	path = cli_path(cli, s->resize,
+			&(struct params){
+				.lines = { true, size.ws_row },
+				.columns = { true, size.ws_col },
+			});
 	/* The command may have ended just now. */
 	(void)cli_ask(cli, "POST", path, NULL, &ignored, &e);
 	buf_fini(&ignored);
@@ -102,8 +105,10 @@ pass_signal_on(struct talk *t, int number, struct err *e)
 			       t->s->name);
 	/* The container may have ended just now. */
 	(void)cli_ask(t->cli, "POST",
-		      arena_printf(&t->cli->arena, "%s?signal=%d", t->s->kill,
-				   number),
+		      cli_path(t->cli, t->s->kill,
+			       &(struct params){
+				       .signal = arena_printf(&t->cli->arena,
+							      "%d", number) }),
 		      NULL, &ignored, e);
 	buf_fini(&ignored);
 	return 0;

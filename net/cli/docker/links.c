@@ -184,9 +184,12 @@ link_node(struct migration *m, const struct pair *x, enum link_use use,
 						  : VOLUME_NONE);
 	const struct http_exchange request = {
 		.method = "POST",
-		.path = cli_path(cli, path, "node", x->node_id, "path",
-				 is_volume ? NULL : x->ours, "fill",
-				 use == LINK_WRITES ? "true" : NULL, NULL),
+		.path = cli_path(cli, path,
+				 &(struct params){
+					 .node = x->node_id,
+					 .path = is_volume ? NULL : x->ours,
+					 .fill = use == LINK_WRITES,
+				 }),
 		.upgrade = true,
 	};
 	owned(buf_fini) struct buf first = { 0 };

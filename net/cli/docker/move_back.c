@@ -243,8 +243,8 @@ give(struct migration *m, const char *hosts, struct err *e)
 	r = r ?: rescue_start(m, e);
 	r = r
 		    ?: cli_get(m->cli,
-			       cli_path(m->cli, "/services", "filters", filters,
-					NULL),
+			       cli_path(m->cli, "/services",
+					&(struct params){ .filters = filters }),
 			       &services, e);
 	r = r ?: check_paths(services, e);
 	r = r ?: ours_has_run(m, &m->found, &has_run, e);

@@ -11,10 +11,10 @@ ours_find(struct migration *m, const struct pair *x, const char *list,
 	  json_t **ret, struct err *e)
 {
 	json_auto_t *answer = NULL;
-	const int r = cli_get(
-		m->cli,
-		cli_path(m->cli, "/swarm/volumes", "name", x->ours, NULL),
-		&answer, e);
+	const int r = cli_get(m->cli,
+			      cli_path(m->cli, "/swarm/volumes",
+				       &(struct params){ .name = x->ours }),
+			      &answer, e);
 	const json_t *rows =
 		tree_get(answer, str_or(list, x->ours[0] == '/' ? "Folders"
 								: "Volumes"));
@@ -58,11 +58,11 @@ ours_change(struct migration *m, const struct pair *x, const char *verb,
 {
 	owned(buf_fini) struct buf body = { 0 };
 
-	return cli_ask(m->cli, "POST",
-		       cli_path(m->cli,
-				arena_printf(m->a, "/swarm/volumes/%s", verb),
-				"name", x->ours, "on", x->node_id, NULL),
-		       NULL, &body, e);
+	return cli_ask(
+		m->cli, "POST",
+		cli_path(m->cli, arena_printf(m->a, "/swarm/volumes/%s", verb),
+			 &(struct params){ .name = x->ours, .on = x->node_id }),
+		NULL, &body, e);
 }
 
 static int
@@ -138,8 +138,9 @@ ours_delete(struct migration *m, const struct record *r)
 
 		if (x->ours[0] != '/' && !x->is_same)
 			code = cli_ask(m->cli, "DELETE",
-				       cli_path(m->cli, path, "node",
-						x->node_id, NULL),
+				       cli_path(m->cli, path,
+						&(struct params){
+							.node = x->node_id }),
 				       NULL, &body, &e);
 		if (code < 0 && code != -ENOENT)
 			warn(m, x, &e);

@@ -343,7 +343,8 @@ has_started(struct migration *m)
 			stack_filters(m->cli, &(struct strings){ 0 }, m->stack),
 			&filters, &ignored) < 0 ||
 	    cli_get(m->cli,
-		    cli_path(m->cli, "/tasks", "filters", filters, NULL),
+		    cli_path(m->cli, "/tasks",
+			     &(struct params){ .filters = filters }),
 		    &tasks, &ignored) < 0)
 		return true;
 	for (size_t i = 0; i < json_array_size(tasks); i++) {

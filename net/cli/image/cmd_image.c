@@ -192,11 +192,12 @@ cmd_image_ls(struct cli *cli, const struct parsed *p)
 	int rc = image_filters(cli, p, &filters, &e);
 
 	if (rc == 0)
-		rc = cli_get(cli,
-			     cli_path(cli, "/images/json", "all",
-				      flag_bool(p, "all") ? "1" : NULL,
-				      "filters", filters, NULL),
-			     &images, &e);
+		rc = cli_get(
+			cli,
+			cli_path(cli, "/images/json",
+				 &(struct params){ .all = flag_bool(p, "all"),
+						   .filters = filters }),
+			&images, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	rc = print_images(cli, images, columns, flag_str(p, "format"),
@@ -251,11 +252,11 @@ remove_image(struct cli *cli, const struct parsed *p, const char *ref,
 	const char *path =
 		arena_printf(&cli->arena, "/images/%s", cli_escape(cli, ref));
 	struct buf body = { 0 };
-	int rc = cli_ask(cli, "DELETE",
-			 cli_path(cli, path, "force",
-				  flag_bool(p, "force") ? "1" : NULL, "noprune",
-				  flag_bool(p, "no-prune") ? "1" : NULL, NULL),
-			 NULL, &body, e);
+	int rc = cli_ask(
+		cli, "DELETE",
+		cli_path(cli, path,
+			 &(struct params){ .force = flag_bool(p, "force") }),
+		NULL, &body, e);
 
 	if (rc == 0 && body.len > 0) {
 		json_t *list = json_loadb(body.p, body.len, 0, NULL);
@@ -331,8 +332,8 @@ cmd_image_prune(struct cli *cli, const struct parsed *p)
 		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
-			     cli_path(cli, "/images/prune", "filters", filters,
-				      NULL),
+			     cli_path(cli, "/images/prune",
+				      &(struct params){ .filters = filters }),
 			     NULL, &body, &e);
 	if (rc == 0) {
 		json_t *report =

@@ -207,9 +207,10 @@ cmd_image_load(struct cli *cli, const struct parsed *p)
 	l.bars = !quiet;
 	if (rc == 0)
 		rc = send(&l,
-			  cli_path(cli, "/images/load", "quiet",
-				   quiet ? "1" : "0", "name",
-				   archive_name(&l, path), NULL),
+			  cli_path(cli, "/images/load",
+				   &(struct params){
+					   .quiet = quiet,
+					   .name = archive_name(&l, path) }),
 			  path);
 	return end(&l, rc);
 }
@@ -225,10 +226,10 @@ image_load_stream(struct cli *cli, const char *name,
 
 	l.bar.out = cli->out;
 	l.lines = (struct lines){ .object = on_object, .ctx = &l };
-	rc = send(
-		&l,
-		cli_path(cli, "/images/load", "quiet", "1", "name", name, NULL),
-		"the image");
+	rc = send(&l,
+		  cli_path(cli, "/images/load",
+			   &(struct params){ .quiet = true, .name = name }),
+		  "the image");
 	lines_fini(&l.lines);
 	if (rc < 0)
 		*e = l.e;
@@ -236,16 +237,6 @@ image_load_stream(struct cli *cli, const char *name,
 }
 
 /* ---- import: the files of a root directory ------------------------------- */
-
-static const char *
-lines_of(struct arena *a, const struct strings *changes)
-{
-	const char *all = "";
-
-	for (uint32_t i = 0; i < changes->count; i++)
-		all = arena_printf(a, "%s%s\n", all, changes->v[i]);
-	return *all != '\0' ? all : NULL;
-}
 
 static int
 cmd_image_import(struct cli *cli, const struct parsed *p)
@@ -259,14 +250,15 @@ cmd_image_import(struct cli *cli, const struct parsed *p)
 	l.lines.object = on_object;
 	l.lines.ctx = &l;
 	if (rc == 0)
-		rc = send(
-			&l,
-			cli_path(cli, "/images/create", "fromSrc", "-", "repo",
-				 name, "message",
-				 *message != '\0' ? message : NULL, "changes",
-				 lines_of(&cli->arena, flag_list(p, "change")),
-				 NULL),
-			path);
+		rc = send(&l,
+			  cli_path(cli, "/images/create",
+				   &(struct params){
+					   .from_src = "-",
+					   .repo = name,
+					   .message = message,
+					   .changes = *flag_list(p, "change"),
+				   }),
+			  path);
 	return end(&l, rc);
 }
 

@@ -98,9 +98,11 @@ run_pull(struct pull *p, const struct image_ref *ref)
 	struct http_exchange x = { .method = "POST" };
 
 	x.path = cli_path(
-		p->cli, "/images/create", "fromImage",
-		arena_printf(&p->cli->arena, "%s/%s", ref->domain, ref->path),
-		"tag", str_or(ref->digest, ref->tag), NULL);
+		p->cli, "/images/create",
+		&(struct params){ .from_image =
+					  arena_printf(&p->cli->arena, "%s/%s",
+						       ref->domain, ref->path),
+				  .tag = str_or(ref->digest, ref->tag) });
 	return run(p, ref, &x);
 }
 
@@ -175,7 +177,7 @@ run_push(struct pull *p, const char *name, bool all, struct image_ref *ref)
 			a, "/images/%s/push",
 			cli_escape(p->cli, arena_printf(a, "%s/%s", ref->domain,
 							ref->path))),
-		"tag", all ? NULL : ref->tag, NULL);
+		&(struct params){ .tag = all ? NULL : ref->tag });
 	return run(p, ref, &x);
 }
 

@@ -5,19 +5,17 @@
 #include "net/cli/tree.h"
 #include "net/cli/volume/place.h"
 
-/* Returns the path with names=IMAGE for each image. */
+/* Repeats the parameter for each image, as Docker's API requires. */
 static const char *
 path_of(struct cli *cli, const struct strings *images)
 {
-	struct buf path = { 0 };
-	const char *text;
+	const char *path = "/images/get";
 
 	for (uint32_t i = 0; i < images->count; i++)
-		buf_printf(&path, "%snames=%s", i == 0 ? "/images/get?" : "&",
-			   cli_escape(cli, images->v[i]));
-	text = arena_strdup(&cli->arena, buf_cstr(&path));
-	buf_fini(&path);
-	return text;
+		path = cli_path(
+			cli, path,
+			&(struct params){ .names = { &images->v[i], 1 } });
+	return path;
 }
 
 static int

@@ -20,9 +20,11 @@ cmd_image_tag(struct cli *cli, const struct parsed *p)
 			cli_path(cli,
 				 arena_printf(a, "/images/%s/tag",
 					      cli_escape(cli, p->args.v[0])),
-				 "repo",
-				 arena_printf(a, "%s/%s", ref.domain, ref.path),
-				 "tag", ref.tag, NULL),
+				 &(struct params){
+					 .repo = arena_printf(a, "%s/%s",
+							      ref.domain,
+							      ref.path),
+					 .tag = ref.tag }),
 			NULL, &body, &e);
 	buf_fini(&body);
 	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);

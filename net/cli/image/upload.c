@@ -145,7 +145,10 @@ find_known(struct sending *s)
 	json_t *all = NULL;
 	struct err ignored;
 
-	(void)cli_get(s->cli, "/images/json?all=1", &all, &ignored);
+	(void)cli_get(s->cli,
+		      cli_path(s->cli, "/images/json",
+			       &(struct params){ .all = true }),
+		      &all, &ignored);
 	for (size_t i = 0; i < min_u64(json_array_size(all), IMAGES_MAX); i++) {
 		const char *id = tree_str(json_array_get(all, i), "Id");
 		const json_t *layers;

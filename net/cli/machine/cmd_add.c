@@ -120,6 +120,7 @@ apply_flags(struct machine *m, const struct parsed *p, const json_t *node)
 	const bool promotes = flag_bool(p, "manager") &&
 			      !str_eq(tree_str(spec, "Role"), "manager");
 	owned(buf_fini) struct buf answer = { 0 };
+	struct cli *cli;
 	const char *path;
 	int r;
 
@@ -130,10 +131,12 @@ apply_flags(struct machine *m, const struct parsed *p, const json_t *node)
 		tree_set(spec, "Role", json_string("manager"));
 	if (json_equal(spec, tree_get(node, "Spec")))
 		return 0;
-	path = arena_printf(&m->arena, "/nodes/%s/update?version=%lld",
-			    tree_str(node, "ID"),
-			    (long long)tree_i64(node, "Version.Index"));
-	r = cli_ask(fleet_lock(m), "POST", path,
+	path = arena_printf(&m->arena, "/nodes/%s/update",
+			    tree_str(node, "ID"));
+	cli = fleet_lock(m);
+	r = cli_ask(cli, "POST",
+		    cli_path(cli, path,
+			     &(struct params){ .version = tree_version(node) }),
 		    cluster_dump(json_incref(spec), &m->arena), &answer, &m->e);
 	fleet_unlock(m);
 	if (r < 0)

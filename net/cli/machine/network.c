@@ -78,13 +78,15 @@ set_label(struct cli *cli, const char *id, const char *addr, struct err *e)
 			tree_get(node, "Spec.Labels"), LABEL_DATA_PATH_ADDR,
 			json_string(
 				str_or(addr, tree_str(node, "Status.Addr"))));
-		r = cli_ask(cli, "POST",
-			    arena_printf(
-				    &cli->arena, "%s/update?version=%lld", path,
-				    (long long)tree_i64(node, "Version.Index")),
-			    cluster_dump(json_incref(tree_get(node, "Spec")),
-					 &cli->arena),
-			    &answer, e);
+		r = cli_ask(
+			cli, "POST",
+			cli_path(cli,
+				 arena_printf(&cli->arena, "%s/update", path),
+				 &(struct params){
+					 .version = tree_version(node) }),
+			cluster_dump(json_incref(tree_get(node, "Spec")),
+				     &cli->arena),
+			&answer, e);
 	}
 	return r;
 }

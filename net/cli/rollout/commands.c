@@ -62,7 +62,10 @@ start(struct cli *cli, const struct parsed *p, struct package *all)
 			return CLI_FAILED;
 	if (check_releases(cli, &e) < 0)
 		return cli_fail_err(cli, &e);
-	if (rollout_post(cli, "/rollouts/upgrade?dry-run=1", &spec) != CLI_OK ||
+	if (rollout_post(cli,
+			 cli_path(cli, "/rollouts/upgrade",
+				  &(struct params){ .dry_run = true }),
+			 &spec) != CLI_OK ||
 	    rollout_show_changes(cli, release_changes, true, &changes) !=
 		    CLI_OK)
 		return CLI_FAILED;
@@ -118,12 +121,12 @@ cmd_upgrade_finish(struct cli *cli, const struct parsed *p)
 		    CLI_OK ||
 	    (changes && rollout_ask(cli, p) != CLI_OK))
 		return CLI_FAILED;
-	return rollout_post(cli,
-			    cli_path(cli, "/rollouts/upgrade/finish", "force",
-				     flag_bool(p, "force") ? "1" : NULL,
-				     "accept-changes", changes ? "1" : NULL,
-				     NULL),
-			    NULL);
+	return rollout_post(
+		cli,
+		cli_path(cli, "/rollouts/upgrade/finish",
+			 &(struct params){ .force = flag_bool(p, "force"),
+					   .accept_changes = changes }),
+		NULL);
 }
 
 static int
@@ -146,7 +149,9 @@ cmd_node_reboot(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "status"))
 		return rollout_print(cli, NULL, "reboot");
 	if (flag_bool(p, "cancel"))
-		return rollout_post(cli, "/rollouts/reboot/finish?force=1",
+		return rollout_post(cli,
+				    cli_path(cli, "/rollouts/reboot/finish",
+					     &(struct params){ .force = true }),
 				    NULL);
 	rc = rollout_post(cli, "/rollouts/reboot", &spec);
 	return rc != CLI_OK ? rc : rollout_watch(cli, p, "reboot");

@@ -34,7 +34,7 @@ path_of(struct cli *cli, const char *service, const char *node_id,
 	return cli_path(cli,
 			arena_printf(&cli->arena, "/services/%s/layers",
 				     cli_escape(cli, service)),
-			"node", node_id, "task", task_id, NULL);
+			&(struct params){ .node = node_id, .task = task_id });
 }
 
 /* Returns false, after a warning, if the node cannot be asked. */

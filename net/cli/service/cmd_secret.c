@@ -181,10 +181,13 @@ cmd_secret_update(struct cli *cli, const struct parsed *p)
 	set_template(cli, p, &o.spec);
 	if (r == 0 && p->args.count > 1)
 		r = read_data(cli, p, &o.spec.data, &e);
-	path = arena_printf(&cli->arena, "%s/update?version=%llu%s",
-			    path_of(cli, k, str_or(o.head.id, "")),
-			    (unsigned long long)o.head.version.index,
-			    flag_bool(p, "forget") ? "&forget=true" : "");
+	path = cli_path(cli,
+			arena_printf(&cli->arena, "%s/update",
+				     path_of(cli, k, str_or(o.head.id, ""))),
+			&(struct params){
+				.version = { true, o.head.version.index },
+				.forget = flag_bool(p, "forget"),
+			});
 	if (r == 0)
 		r = send_spec(cli, k, path, &o.spec, &answer, &e);
 	text_file_forget((char *)o.spec.data.p, k->bytes_max);

@@ -157,9 +157,12 @@ services_print(struct cli *cli, const struct parsed *p,
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	if (rc == 0)
 		rc = cli_get_each(cli,
-				  cli_path(cli, "/services", "status", "true",
-					   "summary", "true", "filters",
-					   filters, NULL),
+				  cli_path(cli, "/services",
+					   &(struct params){
+						   .status = true,
+						   .summary = true,
+						   .filters = filters,
+					   }),
 				  add_service, &t, &e);
 	if (rc != 0) {
 		rc = cli_fail_err(cli, &e);
@@ -271,9 +274,10 @@ cmd_service_ps(struct cli *cli, const struct parsed *p)
 static int
 get_service(struct cli *cli, const char *ref, struct buf *ret, struct err *e)
 {
-	const char *path =
-		arena_printf(&cli->arena, "/services/%s?insertDefaults=true",
-			     cli_escape(cli, ref));
+	const char *path = cli_path(
+		cli,
+		arena_printf(&cli->arena, "/services/%s", cli_escape(cli, ref)),
+		&(struct params){ .insert_defaults = true });
 	int rc = cli_ask(cli, "GET", path, NULL, ret, e);
 
 	if (rc == -ENOENT)
@@ -296,16 +300,16 @@ cmd_service_inspect(struct cli *cli, const struct parsed *p)
 
 /* ---- scale, rollback ------------------------------------------------- */
 
-/* Sends the service's spec from the tree back to the daemon. */
-/* Sends the service back as an update. query is "" or "&KEY=VALUE". */
+/* Sends the service back as an update. params may be NULL. */
 static int
-post_service(struct cli *cli, const json_t *service, const char *query,
-	     struct buf *ret_body, struct err *e)
+post_service(struct cli *cli, const json_t *service,
+	     const struct params *params, struct buf *ret_body, struct err *e)
 {
-	const char *path = arena_printf(
-		&cli->arena, "/services/%s/update?version=%lld%s",
-		cli_escape(cli, tree_str(service, "ID")),
-		(long long)tree_i64(service, "Version.Index"), query);
+	const char *path =
+		cli_path(cli,
+			 arena_printf(&cli->arena, "/services/%s/update",
+				      cli_escape(cli, tree_str(service, "ID"))),
+			 &(struct params){ .version = tree_version(service) });
 	char *body = json_dumps(tree_get(service, "Spec"),
 				JSON_COMPACT | JSON_REAL_PRECISION(15));
 	int rc;
@@ -313,17 +317,18 @@ post_service(struct cli *cli, const json_t *service, const char *query,
 	if (body == NULL)
 		return err_set(e, -EPROTO,
 			       "the daemon returned a service without a spec");
-	rc = cli_ask(cli, "POST", path, body, ret_body, e);
+	rc = cli_ask(cli, "POST", cli_path(cli, path, params), body, ret_body,
+		     e);
 	free(body); /* allocated by jansson */
 	return rc;
 }
 
 static int
-update_service(struct cli *cli, const json_t *service, const char *query,
-	       struct err *e)
+update_service(struct cli *cli, const json_t *service,
+	       const struct params *params, struct err *e)
 {
 	owned(buf_fini) struct buf answer = { 0 };
-	const int rc = post_service(cli, service, query, &answer, e);
+	const int rc = post_service(cli, service, params, &answer, e);
 	json_auto_t *tree = rc == 0 && answer.len > 0
 				    ? json_loadb(answer.p, answer.len, 0, NULL)
 				    : NULL;
@@ -378,7 +383,7 @@ scale_once(struct cli *cli, const char *ref, uint64_t replicas,
 	if (rc == 0)
 		rc = set_replicas(service, replicas, e);
 	if (rc == 0)
-		rc = update_service(cli, service, "", e);
+		rc = update_service(cli, service, NULL, e);
 	if (rc == 0) {
 		fprintf(cli->out, "%s scaled to %llu\n",
 			cli_clean(&cli->arena, ref),
@@ -466,23 +471,17 @@ cmd_service_scale(struct cli *cli, const struct parsed *p)
 	return rc;
 }
 
-static const char *
-rollback_query(struct cli *cli, const struct parsed *p, const char *way)
-{
-	const char *plan = flag_str(p, "expect");
-
-	return arena_printf(&cli->arena, "&rollback=%s%s%s", way,
-			    *plan != '\0' ? "&expect=" : "",
-			    cli_escape(cli, plan));
-}
-
 static int
 preview_rollback(struct cli *cli, const struct parsed *p, const json_t *service,
 		 struct stack_answer *ret, struct err *e)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	const int r = post_service(cli, service,
-				   rollback_query(cli, p, "preview"), &body, e);
+				   &(struct params){
+					   .rollback = "preview",
+					   .expect = flag_str(p, "expect"),
+				   },
+				   &body, e);
 
 	if (r < 0)
 		return r;
@@ -504,7 +503,11 @@ cmd_service_rollback(struct cli *cli, const struct parsed *p)
 		rc = preview_rollback(cli, p, service, &preview, &e);
 	if (rc == 0 && !dry_run)
 		rc = update_service(cli, service,
-				    rollback_query(cli, p, "previous"), &e);
+				    &(struct params){
+					    .rollback = "previous",
+					    .expect = flag_str(p, "expect"),
+				    },
+				    &e);
 	if (edit_rollback_error(cli, ref, rc, &e) != 0)
 		return cli_fail_err(cli, &e);
 	for (uint32_t i = 0; dry_run && i < preview.changes.count; i++)

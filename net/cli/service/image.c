@@ -55,11 +55,15 @@ api_registry_query(struct cli *cli, const struct image_ref *ref,
 			arena_printf(
 				&cli->arena, "/distribution/%s/json",
 				image_ref_familiar(ref, &cli->arena, true)),
-			"service", str_or(q->spec->name, "-"), "stack",
-			kvs_get(&q->spec->labels, STACK_LABEL), "expected",
-			q->expected, IMAGE_PIN_NEEDED,
-			q->needs_registry && ref->digest == NULL ? "1" : NULL,
-			NULL),
+			&(struct params){
+				.service = str_or(q->spec->name, "-"),
+				.stack = kvs_get(&q->spec->labels, STACK_LABEL),
+				.expected = q->expected,
+				.needs_current =
+					q->needs_registry && ref->digest == NULL
+						? YES
+						: UNSET,
+			}),
 		.registry_auth = q->is_anonymous ? NULL
 						 : credentials_for(ref->domain,
 								   &cli->arena),

@@ -395,17 +395,22 @@ logs_stream(struct logs *l, const char *path)
 
 	if (l->project != NULL && l->project->stop_fd > 0 && l->follows)
 		x.reader = l->project->stop_fd;
-	x.path = cli_path(
-		l->cli, path, "stdout", "1", "stderr", "1", "since", l->since,
-		"until", l->until, "timestamps", l->timestamps ? "1" : NULL,
-		"follow",
-		l->follows && l->held == NULL && !site_log_holds(l->site)
-			? "1"
-			: NULL,
-		"tail", l->tail, "details", has_details(l) ? "1" : NULL,
-		"removed", l->of_service ? "1" : NULL, "earlier",
-		l->earlier ? "1" : NULL, "services", l->services, "frames",
-		l->tty && l->by_task ? "1" : NULL, NULL);
+	x.path = cli_path(l->cli, path,
+			  &(struct params){
+				  .out = true,
+				  .err = true,
+				  .since = l->since,
+				  .until = l->until,
+				  .timestamps = l->timestamps,
+				  .follow = l->follows && l->held == NULL &&
+					    !site_log_holds(l->site),
+				  .tail = l->tail,
+				  .details = has_details(l),
+				  .removed = l->of_service,
+				  .earlier = l->earlier,
+				  .services = l->services,
+				  .frames = l->tty && l->by_task,
+			  });
 	rc = cli_exchange(l->cli, &x, &body, l->e);
 	buf_fini(&body);
 	return l->rc != 0 ? l->rc : rc;

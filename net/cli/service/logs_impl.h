@@ -33,14 +33,14 @@ struct logs {
 	struct speaker anybody; /* if there are no details, or too many tasks */
 	/* Parameters of the request; the first two may be NULL. */
 	const char *since, *until, *tail;
-	const char *services;  /* of a stack, with commas; NULL: all */
-	bool by_task;	       /* lines need details, which name their task */
-	bool unframed;	       /* the output of a terminal comes as it is */
-	bool of_service;       /* also request its removed tasks */
-	bool earlier;	       /* and removed services of its name */
-	struct site_log *site; /* takes the lines of the proxies; or NULL */
-	bool got;	       /* any piece of the log has arrived */
-	struct log_tail *held; /* or NULL */
+	struct strings services; /* of a stack; none: all */
+	bool by_task;		 /* lines need details, which name their task */
+	bool unframed;		 /* the output of a terminal comes as it is */
+	bool of_service;	 /* also request its removed tasks */
+	bool earlier;		 /* and removed services of its name */
+	struct site_log *site;	 /* takes the lines of the proxies; or NULL */
+	bool got;		 /* any piece of the log has arrived */
+	struct log_tail *held;	 /* or NULL */
 	bool follows;
 	const struct project_logs *project; /* for Compose's format; or NULL */
 	struct err *e;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/logs_impl.h"
 #include "net/cli/stack/stack.h"
@@ -40,9 +41,7 @@ choose_members(struct logs *l, const char *stack, const struct strings *args)
 				       "stack %s has no service %s", stack,
 				       args->v[i]);
 		make_room_for(l, s);
-		l->services = arena_printf(a, "%s%s%s", str_or(l->services, ""),
-					   i > 0 ? "," : "",
-					   tree_str(s, "Spec.Name"));
+		strings_add(&l->services, a, tree_str(s, "Spec.Name"));
 	}
 	return 0;
 }

@@ -17,8 +17,9 @@ resolve(struct cli *cli, const char *name, const char **ret_id, struct err *e)
 	const char *path = arena_printf(&cli->arena, "/networks/%s",
 					cli_escape(cli, name));
 	json_t *network = NULL;
-	int rc = cli_get(cli, cli_path(cli, path, "scope", "swarm", NULL),
-			 &network, e);
+	int rc = cli_get(
+		cli, cli_path(cli, path, &(struct params){ .scope = "swarm" }),
+		&network, e);
 
 	if (rc != 0)
 		return rc;

@@ -44,9 +44,10 @@ ask_tasks(struct cli *cli, const char *id, const char *more, struct arena *a,
 	const char *filters =
 		arena_printf(a, "{\"service\":{\"%s\":true}%s}", id, more);
 	struct buf body = { 0 };
-	int r = cli_ask(cli, "GET",
-			cli_path(cli, "/tasks", "filters", filters, NULL), NULL,
-			&body, e);
+	int r = cli_ask(
+		cli, "GET",
+		cli_path(cli, "/tasks", &(struct params){ .filters = filters }),
+		NULL, &body, e);
 
 	if (r == 0)
 		r = model_json_read_list(&task_type, body.p, body.len, a, ret,

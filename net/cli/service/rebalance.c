@@ -55,8 +55,8 @@ ask_moves(struct cli *cli, const char *id, bool dry_run, json_t **ret,
 	struct buf answer = { 0 };
 	int rc = cli_ask(
 		cli, "POST",
-		cli_path(cli, path, "dryRun", dry_run ? "1" : NULL, NULL), NULL,
-		&answer, e);
+		cli_path(cli, path, &(struct params){ .dry_run = dry_run }),
+		NULL, &answer, e);
 
 	if (rc == 0)
 		*ret = json_loadb(answer.len ? answer.p : "", answer.len, 0,

@@ -96,7 +96,8 @@ path_for(struct cli *cli, const struct strings *services)
 		*array_push(&rows, &cli->arena) =
 			arena_printf(&cli->arena, "service=%s", services->v[i]);
 	return cli_filters(cli, &rows, &filters, &e) == 0
-		       ? cli_path(cli, "/routes", "filters", filters, NULL)
+		       ? cli_path(cli, "/routes",
+				  &(struct params){ .filters = filters })
 		       : "/routes";
 }
 

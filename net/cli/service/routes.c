@@ -275,10 +275,11 @@ cmd_maintenance_on(struct cli *cli, const struct parsed *p)
 static int
 cmd_maintenance_off(struct cli *cli, const struct parsed *p)
 {
-	return send_maintenance(cli, p->args.v[0], "DELETE",
-				cli_path(cli, "/routes/maintenance", "name",
-					 p->args.v[0], NULL),
-				NULL);
+	return send_maintenance(
+		cli, p->args.v[0], "DELETE",
+		cli_path(cli, "/routes/maintenance",
+			 &(struct params){ .name = p->args.v[0] }),
+		NULL);
 }
 
 static const struct flag maintenance_flags[] = {

@@ -196,8 +196,10 @@ tasks_print(struct cli *cli, const struct parsed *p, const char *filters,
 				      str_starts(format, "table") };
 	json_t *tasks = NULL;
 	struct err e = { 0 };
-	int rc = cli_get(cli, cli_path(cli, "/tasks", "filters", filters, NULL),
-			 &tasks, &e);
+	int rc = cli_get(
+		cli,
+		cli_path(cli, "/tasks", &(struct params){ .filters = filters }),
+		&tasks, &e);
 
 	if (!flag_bool(p, "no-resolve"))
 		l.names = known;

@@ -481,15 +481,17 @@ read_service(struct cli *cli, const char *ref, struct service *ret,
 
 static int
 post_update(struct cli *cli, const struct parsed *p, const struct service *s,
-	    const char *query, struct err *e)
+	    struct params *params, struct err *e)
 {
-	const char *path = arena_printf(
-		&cli->arena, "/services/%s/update?version=%" PRIu64 "%s",
-		s->head.id, s->head.version.index, query);
+	const char *path =
+		arena_printf(&cli->arena, "/services/%s/update", s->head.id);
 	struct buf answer = { 0 };
 	json_t *root = NULL;
-	int r = service_send(cli, p, path, &s->spec, &answer, e);
+	int r;
 
+	params->version = (struct opt_u64){ true, s->head.version.index };
+	r = service_send(cli, p, cli_path(cli, path, params), &s->spec, &answer,
+			 e);
 	if (r == 0)
 		root = json_loadb(answer.p, answer.len, 0, NULL);
 	cli_put_warnings(cli, root);
@@ -549,7 +551,7 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	    struct err *e)
 {
 	/* Otherwise the managers keep the fields that Docker's client omits. */
-	const char *query = "&complete=1", *doubt = NULL;
+	struct params params = { .complete = true };
 	struct service_spec was;
 	int r;
 
@@ -558,7 +560,10 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	if (r == 0 && flag_bool(p, "rollback"))
 		return edit_rollback_error(
 			cli, p->args.v[0],
-			post_update(cli, p, s, "&rollback=previous", e), e);
+			post_update(cli, p, s,
+				    &(struct params){ .rollback = "previous" },
+				    e),
+			e);
 	model_copy(&service_spec_type, &s->spec, &cli->arena, &was);
 	if (r == 0)
 		r = edit_update(p, &s->spec, &cli->arena, e);
@@ -569,17 +574,13 @@ update_once(struct cli *cli, const struct parsed *p, struct service *s,
 	if (r == 0 && model_equal(&service_spec_type, &was, &s->spec))
 		warn_of_idle_removals(cli, p);
 	if (r == 0)
-		doubt = service_image_resolve(cli, p, flag_given(p, "image"),
-					      &s->spec);
+		params.pin_failure = service_image_resolve(
+			cli, p, flag_given(p, "image"), &s->spec);
 	/* The user wants no registry asked, or it has failed just now. */
 	if (r == 0 && flag_given(p, "image") &&
 	    image_pin_is_wanted(s->spec.task.container->image))
-		query = arena_printf(&cli->arena, "%s&" IMAGE_PIN_NEEDED "=0",
-				     query);
-	if (doubt != NULL)
-		query = arena_printf(&cli->arena, "%s&" IMAGE_PIN_FAILURE "=%s",
-				     query, cli_escape(cli, doubt));
-	return r == 0 ? post_update(cli, p, s, query, e) : r;
+		params.needs_current = NO;
+	return r == 0 ? post_update(cli, p, s, &params, e) : r;
 }
 
 static int

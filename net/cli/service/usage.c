@@ -63,9 +63,10 @@ static void
 add_node(struct cli *cli, const char *service, const json_t *node, json_t *sum)
 {
 	const char *path =
-		arena_printf(&cli->arena, "/services/%s/usage?node=%s",
-			     cli_escape(cli, service),
-			     cli_escape(cli, tree_str(node, "ID")));
+		cli_path(cli,
+			 arena_printf(&cli->arena, "/services/%s/usage",
+				      cli_escape(cli, service)),
+			 &(struct params){ .node = tree_str(node, "ID") });
 	json_t *part = NULL;
 	struct err e;
 

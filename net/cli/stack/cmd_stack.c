@@ -97,7 +97,8 @@ cmd_stack_ls(struct cli *cli, const struct parsed *p)
 	if (rc == 0)
 		rc = cli_get_each(
 			cli,
-			cli_path(cli, "/services", "filters", filters, NULL),
+			cli_path(cli, "/services",
+				 &(struct params){ .filters = filters }),
 			add_service, &l, &e);
 	if (rc == 0) {
 		table_sort(&l.table, 0);
@@ -208,9 +209,9 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 	if (rc == 0 && !how.is_detached)
 		replaced = stack_replaced_tasks(cli, name);
 	if (how.is_ordered)
-		path = cli_path(cli, path, "ordered", "true", NULL);
+		path = cli_path(cli, path, &(struct params){ .ordered = true });
 	if (how.with_volumes)
-		path = cli_path(cli, path, "volumes", "true", NULL);
+		path = cli_path(cli, path, &(struct params){ .volumes = true });
 	if (rc == 0)
 		rc = cli_ask(cli, "DELETE", path, NULL, &body, e);
 	if (rc == 0)

@@ -46,7 +46,7 @@ stack_list_path(struct cli *cli, const char *path, const char *stack,
 	/* It fails only for a row without "=". */
 	(void)cli_filters(cli, stack_filters(cli, rows ?: &none, stack),
 			  &filters, &e);
-	return cli_path(cli, path, "filters", filters, NULL);
+	return cli_path(cli, path, &(struct params){ .filters = filters });
 }
 
 const json_t *
@@ -324,8 +324,9 @@ stack_control(struct cli *cli, const struct stack_options *o,
 	struct strings ids = { 0 };
 	struct err e = { 0 };
 
-	path = cli_path(cli, path, "services", stack_join(services, a), "t",
-			o->stop_timeout, NULL);
+	path = cli_path(cli, path,
+			&(struct params){ .services = *services,
+					  .timeout_s = o->stop_timeout });
 	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
 	    stack_read_answer(cli, &body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);

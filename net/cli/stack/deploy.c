@@ -112,24 +112,29 @@ send_stack(struct cli *cli, const struct stack_files *f, bool dry_run,
 	if (o->data_from != NULL && str_empty(o->data_from))
 		return err_set(e, -EINVAL,
 			       "--data-from needs the name of a stack");
-	path = cli_path(cli, path, "strict", o->is_strict ? "true" : NULL,
-			"start", o->start, "t", o->stop_timeout, "dry-run",
-			dry_run ? "true" : NULL, "prune",
-			o->prunes ? "true" : NULL, "message",
-			dry_run ? NULL : stack_message(f, &cli->arena),
-			"snapshot", o->snapshot, "data-from", o->data_from,
-			"from-docker", o->from_docker != NULL ? "true" : NULL,
-			"only", stack_join(&o->only, &cli->arena), "expires",
-			expiry_asked(o->expires, &cli->arena), NULL);
-	if (!o->lists_details && str_empty(o->format))
-		path = cli_path(cli, path, "shared-ties", "true", NULL);
+	path = cli_path(
+		cli, path,
+		&(struct params){
+			.strict = o->is_strict,
+			.start = o->start,
+			.timeout_s = o->stop_timeout,
+			.dry_run = dry_run,
+			.prune = o->prunes,
+			.message =
+				dry_run ? NULL : stack_message(f, &cli->arena),
+			.snapshot = o->snapshot,
+			.data_from = o->data_from,
+			.from_docker = o->from_docker != NULL,
+			.only = o->only,
+			.expires = expiry_asked(o->expires, &cli->arena),
+			.shared_ties =
+				!o->lists_details && str_empty(o->format),
+		});
 	if (f->base.set && !dry_run)
 		path = follow_allow_queue(
 			cli, o->timeout_ns,
-			cli_path(cli, path, "base",
-				 arena_printf(&cli->arena, "%llu",
-					      (unsigned long long)f->base.v),
-				 NULL));
+			cli_path(cli, path,
+				 &(struct params){ .base = f->base }));
 	model_json_write(&stack_type, s, &body);
 	r = stack_check_size(s, body.len, e)
 		    ?: cli_ask(cli, "POST", path, buf_cstr(&body), ret_body, e);
@@ -452,7 +457,7 @@ read_change_flags(struct cli *cli, const struct parsed *p)
 	o.only = flag_fields(p, "only", &cli->arena);
 	o.prunes = flag_bool(p, "prune");
 	if (flag_given(p, "snapshot"))
-		o.snapshot = flag_bool(p, "snapshot") ? "true" : "false";
+		o.snapshot = flag_bool(p, "snapshot") ? YES : NO;
 	return o;
 }
 

@@ -126,7 +126,8 @@ cmd_backup_drill(struct cli *cli, const struct parsed *p)
 				 cli_escape(cli, w.stack)),
 		    NULL, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
-	w.path = cli_path(cli, "/drills", "filters", filters, NULL);
+	w.path = cli_path(cli, "/drills",
+			  &(struct params){ .filters = filters });
 	return cancels || flag_bool(p, "detach")
 		       ? CLI_OK
 		       : wait_run(&w.wait, WAIT_BY_SIGNAL);

@@ -63,7 +63,8 @@ add_nodes_of(struct search *s, const char *service)
 			&ignored) == 0)
 		(void)cli_get_each(
 			s->cli,
-			cli_path(s->cli, "/tasks", "filters", filters, NULL),
+			cli_path(s->cli, "/tasks",
+				 &(struct params){ .filters = filters }),
 			add_node, s, &ignored);
 }
 

@@ -237,7 +237,8 @@ exposure_print(struct cli *cli, const char *stack, int title_width)
 	    cli_filters(cli, &(struct strings){ &row, 1 }, &filters,
 			&ignored) == 0 &&
 	    cli_get_each(cli,
-			 cli_path(cli, "/services", "filters", filters, NULL),
+			 cli_path(cli, "/services",
+				  &(struct params){ .filters = filters }),
 			 list_service, &l, &ignored) == 0) {
 		if (l.has_routes)
 			buf_puts(&l.text, ", 80/tcp and 443/tcp (routes)");

@@ -72,12 +72,6 @@ progress_path(struct cli *cli, const char *stack)
 			    cli_escape(cli, stack));
 }
 
-static const char *
-number_text(struct cli *cli, uint64_t n)
-{
-	return arena_printf(&cli->arena, "%llu", (unsigned long long)n);
-}
-
 struct opt_u64
 follow_ask_newest(struct cli *cli, const char *stack)
 {
@@ -91,10 +85,11 @@ follow_ask_newest(struct cli *cli, const char *stack)
 const char *
 follow_allow_queue(struct cli *cli, int64_t timeout_ns, const char *path)
 {
-	return cli_path(cli, path, "queue", "true", "queue-timeout",
-			timeout_ns > 0 ? number_text(cli, (uint64_t)timeout_ns)
-				       : NULL,
-			NULL);
+	return cli_path(cli, path,
+			&(struct params){
+				.queue = true,
+				.queue_timeout_ns = { timeout_ns > 0,
+						      (uint64_t)timeout_ns } });
 }
 
 /* The leader answers when there is news. */
@@ -112,11 +107,14 @@ ask_news(struct follower *f, struct deployment *ret, struct err *e)
 		ms = left_ns > 0 ? min_u64(ms, (uint64_t)(left_ns / NS_PER_MS))
 				 : 0;
 	r = ask(cli,
-		cli_path(cli, progress_path(cli, f->stack), "record", f->record,
-			 "since", str_or(f->digest, NULL), "wait",
-			 ms > 0 ? number_text(cli, ms) : NULL, "brief",
-			 is_live ? NULL : "true", "answer",
-			 f->answer != NULL ? "true" : NULL, NULL),
+		cli_path(cli, progress_path(cli, f->stack),
+			 &(struct params){
+				 .record = f->record,
+				 .since = f->digest,
+				 .wait_ms = { ms > 0, ms },
+				 .brief = !is_live,
+				 .answer = f->answer != NULL,
+			 }),
 		ret, e);
 	if (r < 0)
 		return r;
@@ -173,8 +171,9 @@ withdraw(struct follower *f)
 	struct err e;
 
 	if (cli_ask(cli, "DELETE",
-		    cli_path(cli, path, "record", f->record, NULL), NULL, &body,
-		    &e) == 0)
+		    cli_path(cli, path,
+			     &(struct params){ .record = f->record }),
+		    NULL, &body, &e) == 0)
 		fputs("The queued change was cancelled. Nothing was changed.\n",
 		      cli->err);
 	else
@@ -454,16 +453,23 @@ lines_of_log(const struct buf *log, struct arena *a)
 
 /* Returns no lines if the user's role may not read them. */
 static struct strings
-ask_log(struct cli *cli, const char *task_id, const char *query,
+ask_log(struct cli *cli, const char *task_id, uint32_t count, bool timestamps,
 	struct arena *a)
 {
+	const struct params params = {
+		.out = true,
+		.err = true,
+		.timestamps = timestamps,
+		.tail = arena_printf(&cli->arena, "%u", count),
+	};
 	owned(buf_fini) struct buf log = { 0 };
 	struct err ignored;
 
 	if (cli_ask(cli, "GET",
-		    arena_printf(&cli->arena,
-				 "/tasks/%s/logs?stdout=1&stderr=1&%s",
-				 cli_escape(cli, task_id), query),
+		    cli_path(cli,
+			     arena_printf(&cli->arena, "/tasks/%s/logs",
+					  cli_escape(cli, task_id)),
+			     &params),
 		    NULL, &log, &ignored) < 0)
 		return (struct strings){ 0 };
 	return lines_of_log(&log, a);
@@ -481,10 +487,8 @@ keep_failure(struct follower *f, const struct deployment *d)
 	if (f->failure != NULL)
 		x->last_lines = f->failure->last_lines;
 	else if (x->last_lines.count == 0 && !str_empty(x->task_id))
-		x->last_lines = ask_log(cli, x->task_id,
-					arena_printf(&cli->arena, "tail=%d",
-						     LOG_EXCERPT_LINES_MAX),
-					&f->wait.kept);
+		x->last_lines = ask_log(cli, x->task_id, LOG_EXCERPT_LINES_MAX,
+					false, &f->wait.kept);
 	x->last_lines = log_excerpt(&x->last_lines);
 	f->failure = x;
 }
@@ -522,8 +526,7 @@ put_new_lines(struct follower *f, const struct deployment *d, uint32_t at)
 	struct line *l = line_for(f, p, at);
 	struct arena *a = &f->wait.cli->arena;
 	const struct strings all =
-		ask_log(f->wait.cli, p->task_id,
-			arena_printf(a, "timestamps=1&tail=%d", LOG_LINES), a);
+		ask_log(f->wait.cli, p->task_id, LOG_LINES, true, a);
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const size_t len = strcspn(all.v[i], " ");

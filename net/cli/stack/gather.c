@@ -15,9 +15,12 @@ move(struct cli *cli, const json_t *volume, const char *to, const char *stack)
 	struct err e;
 
 	if (cli_ask(cli, "POST",
-		    cli_path(cli, "/swarm/volumes/move", "name",
-			     tree_str(volume, "Name"), "on",
-			     tree_str(volume, "NodeID"), "to", to, NULL),
+		    cli_path(cli, "/swarm/volumes/move",
+			     &(struct params){
+				     .name = tree_str(volume, "Name"),
+				     .on = tree_str(volume, "NodeID"),
+				     .to = to,
+			     }),
 		    NULL, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
 	answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
@@ -46,8 +49,10 @@ cmd_stack_gather(struct cli *cli, const struct parsed *p)
 
 	if (stack_name(cli, p, &name, &e) < 0 ||
 	    cli_get(cli,
-		    arena_printf(a, "/stacks/%s/risks?gather=true",
-				 cli_escape(cli, name)),
+		    cli_path(cli,
+			     arena_printf(a, "/stacks/%s/risks",
+					  cli_escape(cli, name)),
+			     &(struct params){ .gather = true }),
 		    &risks, &e) < 0)
 		return cli_fail_err(cli, &e);
 	plan = tree_get(risks, "Gather");

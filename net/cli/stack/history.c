@@ -61,8 +61,8 @@ stack_ask_entry(struct cli *cli, const char *stack, uint64_t number,
 	owned(buf_fini) struct buf body = { 0 };
 	LIST_OF(struct stack_entry) all = { 0 };
 	int r = cli_ask(cli, "GET",
-			cli_path(cli, history_path(cli, stack), "filters",
-				 filters, NULL),
+			cli_path(cli, history_path(cli, stack),
+				 &(struct params){ .filters = filters }),
 			NULL, &body, e);
 
 	if (r == 0)

@@ -473,10 +473,13 @@ stack_pin_images(struct cli *cli, const char *when, struct stack_files *f,
 	struct err ignored;
 
 	if (f->options->pull_policy != NULL)
-		(void)cli_get(cli,
-			      arena_printf(a, "/stacks/%s/risks?images=true",
-					   cli_escape(cli, f->stack.name)),
-			      &notes, &ignored);
+		(void)cli_get(
+			cli,
+			cli_path(cli,
+				 arena_printf(a, "/stacks/%s/risks",
+					      cli_escape(cli, f->stack.name)),
+				 &(struct params){ .images = true }),
+			&notes, &ignored);
 	f->image_notes = notes;
 	for (uint32_t i = 0; i < f->stack.services.count; i++) {
 		const struct service_spec *s = &f->stack.services.v[i].spec;

@@ -158,7 +158,8 @@ path_for_stack(struct loading *l, const char *list, const char *stack)
 			cli_filters(l->cli, stack_filters(l->cli, &none, stack),
 				    &filters, &l->asked);
 	return l->asked_rc == 0
-		       ? cli_path(l->cli, list, "filters", filters, NULL)
+		       ? cli_path(l->cli, list,
+				  &(struct params){ .filters = filters })
 		       : NULL;
 }
 
@@ -215,11 +216,12 @@ ask_variables(void *ctx, const char *stack, struct arena *a)
 	struct variables *ret = arena_alloc(a, sizeof(*ret));
 	owned(buf_fini) struct buf body = { .secret = true };
 	struct err e;
-	const int r =
-		cli_ask(l->cli, "GET",
-			arena_printf(a, "/stacks/%s/history?variables=true",
-				     cli_escape(l->cli, stack)),
-			NULL, &body, &e);
+	const int r = cli_ask(l->cli, "GET",
+			      cli_path(l->cli,
+				       arena_printf(a, "/stacks/%s/history",
+						    cli_escape(l->cli, stack)),
+				       &(struct params){ .variables = true }),
+			      NULL, &body, &e);
 
 	if (r < 0 && r != -ENOENT && r != -EEXIST) {
 		l->asked_rc = r;
@@ -238,7 +240,8 @@ ask_risks(struct loading *l, const char *stack, json_t **ret, struct err *e)
 					cli_escape(l->cli, stack));
 
 	return cli_get(l->cli,
-		       cli_path(l->cli, path, "data-from", l->source, NULL),
+		       cli_path(l->cli, path,
+				&(struct params){ .data_from = l->source }),
 		       ret, e);
 }
 

@@ -107,8 +107,9 @@ with_options(const struct asking *q, const char *path)
 	if (q->from == NULL)
 		return path;
 	model_json_write(&one_off_options_type, q->from->options, &text);
-	return cli_path(q->cli, path, "name", q->from->name, "options",
-			buf_cstr(&text), NULL);
+	return cli_path(q->cli, path,
+			&(struct params){ .name = q->from->name,
+					  .options = buf_cstr(&text) });
 }
 
 static int
@@ -118,11 +119,12 @@ ask_for_deployed(struct asking *q, bool follows_tag, struct err *e)
 	const char *path = arena_printf(&cli->arena, "/stacks/%s/run",
 					cli_escape(cli, q->stack));
 
-	return send_record(q,
-			   cli_path(cli, with_options(q, path), "service",
-				    q->service, "follow-tag",
-				    follows_tag ? "true" : NULL, NULL),
-			   &one_off_type, &q->changes, e);
+	return send_record(
+		q,
+		cli_path(cli, with_options(q, path),
+			 &(struct params){ .service = q->service,
+					   .follow_tag = follows_tag }),
+		&one_off_type, &q->changes, e);
 }
 
 /* Reads the files as a deployment with all profiles would. */
@@ -184,18 +186,20 @@ send_files(struct asking *q, struct stack files, struct err *e)
 	    0)
 		return 0;
 	r = send_record(q,
-			cli_path(cli, path, "dry-run", "true", "keep-services",
-				 "true", NULL),
+			cli_path(cli, path,
+				 &(struct params){ .dry_run = true,
+						   .keep_services = true }),
 			&stack_type, &files, e)
 		    ?: stack_read_answer(cli, &q->answer, &answer, e);
 	if (r < 0 || !stack_is_changed(&answer))
 		return r;
 	return send_record(q,
-			   cli_path(cli, path, "keep-services", "true",
-				    "message",
-				    arena_printf(&cli->arena, "the files of %s",
-						 q->service),
-				    NULL),
+			   cli_path(cli, path,
+				    &(struct params){ .keep_services = true,
+						      .message = arena_printf(
+							      &cli->arena,
+							      "the files of %s",
+							      q->service) }),
 			   &stack_type, &files, e);
 }
 
@@ -212,8 +216,11 @@ ask_for_undeployed(struct asking *q, const struct stack_service *s,
 				       kvs_get(&s->spec.labels, kept[i]));
 	spec.labels = kvs_with(&spec.labels, a, STACK_LABEL, q->stack);
 	one_off_apply(&q->changes, spec.task.container, a);
-	return send_record(q, with_options(q, "/tasks/create?one-off=true"),
-			   &service_spec_type, &spec, e);
+	return send_record(
+		q,
+		with_options(q, cli_path(q->cli, "/tasks/create",
+					 &(struct params){ .one_off = true })),
+		&service_spec_type, &spec, e);
 }
 
 static void

@@ -56,14 +56,14 @@ struct stack_options {
 	bool dry_run, prunes;
 	struct strings only; /* services; empty: all */
 	const char *message;
-	const char *snapshot;	 /* "true" or "false" */
+	int snapshot;		 /* enum tristate */
 	const char *data_from;	 /* STACK or STACK@POINT, for a preview */
 	const char *expires;	 /* of a preview */
 	const char *from_docker; /* its hosts; "" is this one */
 	const char *on;		 /* the node for Docker's data */
 	bool ignores_docker;
-	const char *stop_timeout;  /* in seconds; NULL: each service's own */
-	const char *resolve_image; /* "always", "changed" or "never" */
+	struct opt_i64 stop_timeout; /* seconds; unset: each service's own */
+	const char *resolve_image;   /* "always", "changed" or "never" */
 	bool builds, never_builds, builds_quietly;
 	const char *builder;
 	struct strings build_flags; /* more arguments for the builder */

@@ -73,8 +73,8 @@ cmd_point_create(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	path = arena_printf(&cli->arena, "/stacks/%s/points",
 			    cli_escape(cli, stack));
-	path = cli_path(cli, path, "message",
-			str_or(flag_str(p, "message"), NULL), NULL);
+	path = cli_path(cli, path,
+			&(struct params){ .message = flag_str(p, "message") });
 	if (copy_start(cli, path, &w.id, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "detach"))

@@ -22,25 +22,13 @@ check_entry(struct cli *cli, const char *name, const char *to, struct err *e)
 	return stack_ask_entry(cli, name, number, &ignored, e);
 }
 
-/* Returns NULL if all are meant. */
-static const char *
-chosen_volumes(struct cli *cli, const struct parsed *p)
-{
-	const struct strings *all = flag_list(p, "volume");
-	const char *text = NULL;
-
-	for (uint32_t i = 0; i < all->count; i++)
-		text = arena_printf(&cli->arena, "%s%s%s", str_or(text, ""),
-				    i > 0 ? "," : "", all->v[i]);
-	return text;
-}
-
 static int
 check_volumes(struct cli *cli, const struct parsed *p)
 {
 	if (!flag_given(p, "volume"))
 		return CLI_OK;
-	if (!flag_bool(p, "with-data") || str_empty(chosen_volumes(cli, p)))
+	if (!flag_bool(p, "with-data") ||
+	    str_empty(stack_join(flag_list(p, "volume"), &cli->arena)))
 		return cli_fail(cli, "--volume needs a name, and --with-data");
 	return CLI_OK;
 }
@@ -55,11 +43,14 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 		flag_bool(p, "with-data") ? "restore" : "rollback");
 	struct err e = { 0 };
 
-	path = cli_path(cli, path, "dry-run", dry_run ? "true" : NULL, "to",
-			str_or(to, NULL), "message",
-			str_or(flag_str(p, "message"), NULL), "expect",
-			str_or(flag_str(p, "expect"), NULL), "data-of",
-			chosen_volumes(cli, p), NULL);
+	path = cli_path(cli, path,
+			&(struct params){
+				.dry_run = dry_run,
+				.to = to,
+				.message = flag_str(p, "message"),
+				.expect = flag_str(p, "expect"),
+				.data_of = *flag_list(p, "volume"),
+			});
 	if (!dry_run && !flag_bool(p, "with-data"))
 		path = follow_allow_queue(cli, flag_ns(p, "timeout"), path);
 	buf_clear(ret_body);
@@ -137,8 +128,9 @@ list_services(struct cli *cli, const char *name, struct stack_answer *to,
 			    stack_filters(cli, &(struct strings){ 0 }, name),
 			    &filters, e)
 			?: cli_get(cli,
-				   cli_path(cli, "/services", "filters",
-					    filters, NULL),
+				   cli_path(cli, "/services",
+					    &(struct params){
+						    .filters = filters }),
 				   &all, e);
 
 	for (size_t i = 0; i < json_array_size(all); i++)

@@ -482,8 +482,9 @@ ask(void *ctx, const struct site_folder *f, const struct seed_question *q,
 
 	model_json_write(&seed_question_type, q, &body);
 	r = cli_ask(c->cli, "POST",
-		    cli_path(c->cli, "/swarm/folders/compare", "node",
-			     f != NULL ? f->node_id : NULL, NULL),
+		    cli_path(c->cli, "/swarm/folders/compare",
+			     &(struct params){ .node = f != NULL ? f->node_id
+								 : NULL }),
 		    buf_cstr(&body), &answer, e)
 		    ?: model_json_read(&seed_answer_type, buf_cstr(&answer),
 				       answer.len, c->a, ret, e);

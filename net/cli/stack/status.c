@@ -159,10 +159,10 @@ fetch(struct cli *cli, const struct parsed *p, struct status *s, struct err *e)
 		return err_set(e, -ENOENT,
 			       "%s is not deployed: run \"swarm up\"",
 			       s->stack);
-	r = cli_get(
-		cli,
-		cli_path(cli, "/swarm/applications", "name", s->stack, NULL),
-		&s->applications, e);
+	r = cli_get(cli,
+		    cli_path(cli, "/swarm/applications",
+			     &(struct params){ .name = s->stack }),
+		    &s->applications, e);
 	if (r < 0)
 		return r;
 	return has_format ? 0

@@ -570,9 +570,11 @@ stack_wait(struct cli *cli, const struct stack_options *o, const char *name,
 	choose_members(&w, answer);
 	if (cli_filters(cli, stack_filters(cli, &none, name), &filters, &e) < 0)
 		return cli_fail_err(cli, &e);
-	w.services_path = cli_path(cli, "/services", "filters", filters, NULL);
+	w.services_path = cli_path(cli, "/services",
+				   &(struct params){ .filters = filters });
 	if (cli_filters(cli, stack_filters(cli, &only, name), &filters, &e) < 0)
 		return cli_fail_err(cli, &e);
-	w.tasks_path = cli_path(cli, "/tasks", "filters", filters, NULL);
+	w.tasks_path =
+		cli_path(cli, "/tasks", &(struct params){ .filters = filters });
 	return w.count > 0 ? wait_run(&w.wait, CLI_INTERRUPTED) : CLI_OK;
 }

@@ -70,9 +70,12 @@ ask_records(struct cli *cli, const struct parsed *p, json_t **ret,
 	r = r ?: time_flag_param(cli, "until", flag_str(p, "until"), &until, e);
 	return r
 		       ?: cli_get(cli,
-				  cli_path(cli, "/swarm/audit", "filters",
-					   filters, "since", since, "until",
-					   until, NULL),
+				  cli_path(cli, "/swarm/audit",
+					   &(struct params){
+						   .filters = filters,
+						   .since = since,
+						   .until = until,
+					   }),
 				  ret, e);
 }
 

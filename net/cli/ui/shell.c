@@ -64,8 +64,11 @@ resize(struct shell *sh, const char *text, size_t len)
 		return;
 	/* The shell may have ended just now. */
 	(void)cli_ask(sh->v->cli, "POST",
-		      arena_printf(&sh->v->cli->arena, "%s?h=%u&w=%u",
-				   sh->s.resize, rows, columns),
+		      cli_path(sh->v->cli, sh->s.resize,
+			       &(struct params){
+				       .lines = { true, rows },
+				       .columns = { true, columns },
+			       }),
 		      NULL, &ignored, &e);
 }
 

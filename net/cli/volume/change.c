@@ -8,11 +8,11 @@
 #include "net/cli/tree.h"
 #include "net/cli/volume/steps.h"
 
-/* key and value are one more parameter. Prints what the managers say, and waits
- * for the move that they name. */
+/* Adds the volume to params. Prints what the managers say, and waits for the
+ * move that they name. */
 static int
 change(struct cli *cli, const struct parsed *p, const char *verb,
-       const char *key, const char *value)
+       struct params *params)
 {
 	struct arena *a = &cli->arena;
 	const char *name = p->args.v[0], *move;
@@ -21,13 +21,11 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 	json_t *answer;
 	struct err e;
 
+	params->name = name;
+	params->on = flag_str(p, "on");
 	if (cli_ask(cli, "POST",
 		    cli_path(cli, arena_printf(a, "/swarm/volumes/%s", verb),
-			     "name", name, "on", flag_str(p, "on"), key, value,
-			     "dry",
-			     promotes && flag_bool(p, "dry-run") ? "true"
-								 : NULL,
-			     NULL),
+			     params),
 		    NULL, &body, &e) < 0)
 		return cli_fail_err(cli, &e);
 	answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
@@ -55,7 +53,8 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 						   name)
 					 : arena_printf(
 						   a, "swarm volume move %s %s",
-						   name, value),
+						   name,
+						   str_or(params->to, "NODE")),
 		});
 }
 
@@ -63,29 +62,34 @@ static int
 cmd_volume_move(struct cli *cli, const struct parsed *p)
 {
 	if (flag_bool(p, "cancel"))
-		return change(cli, p, "move", "cancel", "true");
+		return change(cli, p, "move",
+			      &(struct params){ .cancel = true });
 	if (p->args.count < 2)
 		return cli_fail(cli, "specify the destination node: swarm "
 				     "volume move VOLUME NODE");
-	return change(cli, p, "move", "to", p->args.v[1]);
+	return change(cli, p, "move", &(struct params){ .to = p->args.v[1] });
 }
 
 static int
 cmd_volume_abandon(struct cli *cli, const struct parsed *p)
 {
-	return change(cli, p, "abandon", NULL, NULL);
+	return change(cli, p, "abandon", &(struct params){ 0 });
 }
 
 static int
 cmd_volume_promote(struct cli *cli, const struct parsed *p)
 {
-	return change(cli, p, "promote", "epoch", flag_str(p, "epoch"));
+	return change(cli, p, "promote",
+		      &(struct params){
+			      .epoch = flag_opt_u64(p, "epoch"),
+			      .dry_run = flag_bool(p, "dry-run"),
+		      });
 }
 
 static int
 cmd_volume_undelete(struct cli *cli, const struct parsed *p)
 {
-	return change(cli, p, "undelete", NULL, NULL);
+	return change(cli, p, "undelete", &(struct params){ 0 });
 }
 
 const struct command volume_change_commands[] = {

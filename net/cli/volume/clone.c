@@ -6,10 +6,13 @@
 static int
 cmd_volume_clone(struct cli *cli, const struct parsed *p)
 {
-	const char *path = cli_path(cli, "/swarm/volumes/clone", "name",
-				    p->args.v[0], "to", p->args.v[1], "on",
-				    str_or(flag_str(p, "on"), NULL), "point",
-				    str_or(flag_str(p, "point"), NULL), NULL);
+	const char *path = cli_path(cli, "/swarm/volumes/clone",
+				    &(struct params){
+					    .name = p->args.v[0],
+					    .to = p->args.v[1],
+					    .on = flag_str(p, "on"),
+					    .point = flag_str(p, "point"),
+				    });
 	struct copy_wait w = { .failed = "the copy failed",
 			       .see = "swarm volume ls --all",
 			       .is_quiet =

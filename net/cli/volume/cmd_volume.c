@@ -173,8 +173,9 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 		warn_of_labels(cli, volume, flag_list(p, "label"));
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(volume, "Name")));
-		w.path = cli_path(cli, "/swarm/volumes", "name",
-				  tree_str(volume, "Name"), NULL);
+		w.path = cli_path(
+			cli, "/swarm/volumes",
+			&(struct params){ .name = tree_str(volume, "Name") });
 		(void)wait_until(&w.wait, &e); /* the volume exists anyway */
 	}
 	json_decref(volume);
@@ -247,9 +248,10 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 		return CLI_OK; /* declining is not an error, as in Docker */
 	if (rc == 0)
 		rc = cli_ask(cli, "POST",
-			     cli_path(cli, "/volumes/prune", "filters", filters,
-				      "purge",
-				      flag_bool(p, "purge") ? "1" : NULL, NULL),
+			     cli_path(cli, "/volumes/prune",
+				      &(struct params){
+					      .filters = filters,
+					      .purge = flag_bool(p, "purge") }),
 			     NULL, &body, &e);
 	if (rc == 0)
 		put_pruned(cli, &body);
@@ -263,10 +265,13 @@ remove_former(struct cli *cli, const struct parsed *p, const char *name,
 {
 	owned(buf_fini) struct buf body = { 0 };
 	int r = cli_ask(cli, "POST",
-			cli_path(cli, "/swarm/volumes/discard", "name", name,
-				 "on", flag_str(p, "on"), "epoch",
-				 flag_str(p, "epoch"), "deleted",
-				 flag_bool(p, "deleted") ? "1" : NULL, NULL),
+			cli_path(cli, "/swarm/volumes/discard",
+				 &(struct params){
+					 .name = name,
+					 .on = flag_str(p, "on"),
+					 .epoch = flag_opt_u64(p, "epoch"),
+					 .deleted = flag_bool(p, "deleted"),
+				 }),
 			NULL, &body, e);
 	json_t *answer = json_loadb(buf_cstr(&body), body.len, 0, NULL);
 
@@ -297,11 +302,12 @@ remove_at(struct cli *cli, const struct parsed *p, const struct volume_place *v,
 	  struct err *e)
 {
 	owned(buf_fini) struct buf body = { 0 };
-	const char *path =
-		arena_printf(&cli->arena, "%s%c%s=1%s", volume_path(cli, v, ""),
-			     v->node_id != NULL ? '&' : '?',
-			     flag_bool(p, "purge") ? "purge" : "report",
-			     flag_bool(p, "force") ? "&force=1" : "");
+	const char *path = cli_path(cli, volume_path(cli, v, ""),
+				    &(struct params){
+					    .purge = flag_bool(p, "purge"),
+					    .report = !flag_bool(p, "purge"),
+					    .force = flag_bool(p, "force"),
+				    });
 	int r = cli_ask(cli, "DELETE", path, NULL, &body, e);
 
 	if (r == 0 && body.len > 0)
@@ -321,7 +327,9 @@ put_namesakes(struct cli *cli, const char *name)
 	struct err ignored;
 	const json_t *rows;
 
-	if (cli_get(cli, cli_path(cli, "/swarm/volumes", "name", name, NULL),
+	if (cli_get(cli,
+		    cli_path(cli, "/swarm/volumes",
+			     &(struct params){ .name = name }),
 		    &answer, &ignored) < 0 ||
 	    cli_get(cli, "/info", &info, &ignored) < 0)
 		return;

@@ -26,7 +26,8 @@ copy_ask_points(struct cli *cli, const struct strings *filters,
 
 	if (r == 0)
 		r = cli_ask(cli, "GET",
-			    cli_path(cli, "/points", "filters", text, NULL),
+			    cli_path(cli, "/points",
+				     &(struct params){ .filters = text }),
 			    NULL, &body, e);
 	return r
 		       ?: model_json_read_list(&point_type, body.p, body.len,

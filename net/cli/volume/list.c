@@ -258,10 +258,10 @@ cmd_volume_ls(struct cli *cli, const struct parsed *p)
 	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
 
 	if (rc == 0 && !all)
-		rc = cli_get(
-			cli,
-			cli_path(cli, "/volumes", "filters", filters, NULL),
-			&answer, &e);
+		rc = cli_get(cli,
+			     cli_path(cli, "/volumes",
+				      &(struct params){ .filters = filters }),
+			     &answer, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	add_others(p, answer);

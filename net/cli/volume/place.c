@@ -77,7 +77,8 @@ volume_find(struct cli *cli, const char *name, const char *on,
 	json_t *answer = NULL;
 	/* Fails on a node that is not a manager. */
 	int r = cli_get(cli,
-			cli_path(cli, "/swarm/volumes", "name", name, NULL),
+			cli_path(cli, "/swarm/volumes",
+				 &(struct params){ .name = name }),
 			&answer, e);
 	json_t *rows = tree_get(answer, "Volumes");
 
@@ -110,7 +111,7 @@ volume_path(struct cli *cli, const struct volume_place *v, const char *rest)
 			arena_printf(&cli->arena, "%s/volumes/%s%s",
 				     far ? "/swarm" : "",
 				     cli_escape(cli, v->name), rest),
-			"node", v->node_id, NULL);
+			&(struct params){ .node = v->node_id });
 }
 
 bool

@@ -378,7 +378,7 @@ NOT_SENT_BY_DOCKER = {"service update --health-start-interval",
 IMPLIED = {"registryAuthFrom": "spec", "rotateManagerToken": "false",
            "rotateManagerUnlockKey": "false", "rotateWorkerToken": "false",
            "Availability": "active",
-           "report": "1"}  # only asks whether a deleted volume is kept
+           "report": "true"}  # only asks whether a deleted volume is kept
 COMMANDS = ("service create", "service update", "node update", "node rm",
             "volume create", "volume rm", "volume prune", "network create", "swarm init", "swarm join", "swarm leave",
             "swarm update", "swarm join-token", "swarm unlock-key", "swarm ca")

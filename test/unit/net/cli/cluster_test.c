@@ -389,7 +389,7 @@ T(node_update_sends_the_whole_spec)
 							   " \n",
 		  "" },
 		{ "node rm --force one", 0,
-		  "DELETE /nodes/one?force=true&announce=true&warn=true \n",
+		  "DELETE /nodes/one?announce=true&force=true&warn=true \n",
 		  "" },
 	};
 
@@ -432,7 +432,8 @@ T(rebalance_shows_or_makes_moves)
 		SERVICE,
 		{ "GET /nodes/" ID, 200, ONE, 0 },
 		{ "GET /nodes/" ID2, 200, TWO, 0 },
-		{ "POST /services/s1/rebalance?dryRun=1", 200, MOVES, 0 },
+		{ "POST /services/s1/rebalance?dry=true&dry-run=true", 200,
+		  MOVES, 0 },
 		{ "POST /services/s1/rebalance", 200, MOVES, 0 },
 		END
 	};

@@ -30,7 +30,8 @@ T(the_name_of_an_archive_is_sent)
 		close(open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
 		snprintf(line, sizeof(line), "image load -i %s", path);
 		snprintf(want, sizeof(want),
-			 "POST /images/load?quiet=1&name=%s \n", rows[i].name);
+			 "POST /images/load?name=%s&quiet=true \n",
+			 rows[i].name);
 		EQ(fake_run(&f, none, line), 1);
 		EQ_STR(buf_cstr(&f.sent), want);
 		fake_fini(&f);
@@ -60,8 +61,8 @@ T(a_directory_is_sent_as_an_archive)
 	fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
 	EQ(write(fd, "hello", 5), 5);
 	close(fd);
-	snprintf(request, sizeof(request), "POST /images/load?quiet=1&name=%s",
-		 dir + strlen("/tmp/"));
+	snprintf(request, sizeof(request),
+		 "POST /images/load?name=%s&quiet=true", dir + strlen("/tmp/"));
 	snprintf(line, sizeof(line), "image load -i %s", dir);
 	EQ(fake_run(&f, load, line), 0);
 	EQ_STR(f.out, "Loaded image: a:b\n");
@@ -87,7 +88,7 @@ T(a_directory_is_sent_as_an_archive)
 T(reports_of_the_loader_are_printed)
 {
 	static const struct fake_answer load[] = {
-		{ "POST /images/load?quiet=1&name=null", 200,
+		{ "POST /images/load?name=null&quiet=true", 200,
 		  "{\"errorDetail\":{\"message\":\"bad digest\"},\"error\":"
 		  "\"bad digest\"}\n",
 		  0 },

@@ -11,8 +11,8 @@
 	",com.docker.swarm.task.id=task2222222222222222222222"
 #define LOG_PATH                                                               \
 	"GET "                                                                 \
-	"/services/web/logs?stdout=1&stderr=1&tail=all&details=1"              \
-	"&removed=1"
+	"/services/web/logs?details=true&removed=true&stderr=true"             \
+	"&stdout=true&tail=all"
 
 static void
 frame(struct buf *b, char stream, const char *text)

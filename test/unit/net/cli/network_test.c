@@ -56,7 +56,8 @@ static const struct fake_answer answers[] = {
 	  "\"Networks\":[{\"Target\":\"" ID "\"}]},\"Mode\":{\"Replicated\":{}}"
 	  "}}",
 	  0 },
-	{ "POST /services/" ID "/update?version=7&complete=1", 200, "{}", 0 },
+	{ "POST /services/" ID "/update?complete=true&version=7", 200, "{}",
+	  0 },
 	END,
 };
 
@@ -231,7 +232,8 @@ T(removals_that_affect_many_need_confirmation)
 }
 
 #define UPDATE(networks)                                                       \
-	"POST /services/" ID "/update?version=7&complete=1 {\"Name\":\"web\"," \
+	"POST /services/" ID                                                   \
+	"/update?complete=true&version=7 {\"Name\":\"web\","                   \
 	"\"Labels\":{},\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"x\"}"  \
 	"," networks "\"ForceUpdate\":0},\"Mode\":{\"Replicated\":{}}}\n"
 

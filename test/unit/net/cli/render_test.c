@@ -50,13 +50,13 @@ static const struct fake_answer answers[] = {
 	  "{\"message\":\"service nope not found\"}", 0 },
 	{ "GET /services/nope", 404, "{\"message\":\"service nope not found\"}",
 	  0 },
-	{ "GET /services/nope/logs?stdout=1&stderr=1&tail=all&details=1"
-	  "&removed=1",
+	{ "GET /services/nope/logs?details=true&removed=true&stderr=true"
+	  "&stdout=true&tail=all",
 	  404, "{\"message\":\"service nope not found\"}", 0 },
 	{ "GET /tasks/nope", 404, "{\"message\":\"no\"}", 0 },
 	{ "POST /services/" SERVICE_ID "/update?version=12", 200,
 	  "{\"Warnings\":[\"careful\"]}", 0 },
-	{ "POST /services/" SERVICE_ID "/update?version=12&complete=1", 200,
+	{ "POST /services/" SERVICE_ID "/update?complete=true&version=12", 200,
 	  "{\"Warnings\":[\"careful\"]}", 0 },
 	{ "DELETE /services/web", 200, "", 0 },
 	{ "DELETE /services/nope", 404,
@@ -66,7 +66,7 @@ static const struct fake_answer answers[] = {
 	  200, tasks, 0 },
 	{ "POST /swarm/leave?announce=true", 503,
 	  "{\"message\":\"You are attempting to leave\"}", 0 },
-	{ "POST /swarm/leave?force=true&announce=true", 200, "", 0 },
+	{ "POST /swarm/leave?announce=true&force=true", 200, "", 0 },
 	{ "GET /images/json", 200,
 	  "[{\"Id\":\"sha256:"
 	  "aaaaaaaaaaaabbbbbbbbbbbbccccccccccccddddddddddddeeeeeeeeeeeeffff\","
@@ -91,7 +91,7 @@ static const struct fake_answer answers[] = {
 	  "{\"PrivatePort\":443,\"Type\":\"tcp\"}],\"State\":\"running\","
 	  "\"Status\":\"Up About a minute\"}]",
 	  0 },
-	{ "GET /containers/json?size=1", 200,
+	{ "GET /containers/json?size=true", 200,
 	  "[{\"Id\":\"0123456789abcdef\",\"Names\":[\"/web.1.x\"],\"Created\":"
 	  "1699999940,\"SizeRw\":5000,\"SizeRootFs\":1234567},{\"Id\":\"1\","
 	  "\"SizeRw\":0}]",
@@ -115,8 +115,8 @@ static const struct fake_answer answers[] = {
 	  "\"Usage\":{\"CPUPermille\":123,\"MemoryBytes\":1073741824,"
 	  "\"Tasks\":7}}]",
 	  0 },
-	{ "GET /events?since=1699996400.000000000&until=1700000000.000000000"
-	  "&filters=%7B%22scope%22%3A%7B%22swarm%22%3Atrue%7D%7D",
+	{ "GET /events?filters=%7B%22scope%22%3A%7B%22swarm%22%3Atrue%7D%7D"
+	  "&since=1699996400.000000000&until=1700000000.000000000",
 	  200,
 	  "{\"Type\":\"task\",\"Action\":\"move\",\"Actor\":{\"ID\":"
 	  "\"x\",\"Attributes\":{\"name\":\"web.1\",\"reason\":\"node a is "
@@ -148,11 +148,11 @@ static const struct fake_answer answers[] = {
 	  0 },
 	{ "GET /volumes/data9", 404,
 	  "{\"message\":\"get data9: no such volume\"}", 0 },
-	{ "DELETE /volumes/none?report=1", 404,
+	{ "DELETE /volumes/none?report=true", 404,
 	  "{\"message\":\"get none: no such volume\"}", 0 },
 	{ "GET /swarm/volumes?name=none", 200, "{}", 0 },
-	{ "DELETE /volumes/data9?report=1", 204, "", 0 },
-	{ "DELETE /volumes/data10?report=1&force=1", 409,
+	{ "DELETE /volumes/data9?report=true", 204, "", 0 },
+	{ "DELETE /volumes/data10?force=true&report=true", 409,
 	  "{\"message\":\"remove data10: volume is in use - [web.1.x]\"}", 0 },
 	{ "GET /system/df", 200,
 	  "{\"LayersSize\":3000,\"Images\":[{\"Size\":2500,\"SharedSize\":500,"

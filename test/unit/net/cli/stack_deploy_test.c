@@ -18,7 +18,7 @@
 #define PINNED "nginx:1.25@sha256:" DIGITS DIGITS DIGITS DIGITS
 #define DIGITS "0123456789abcdef"
 
-#define ASKED "?service=shop_web&stack=shop&current=1"
+#define ASKED "?current=true&service=shop_web&stack=shop"
 
 static const char file[] = "services:\n"
 			   "  web:\n"
@@ -62,13 +62,13 @@ static const struct fake_answer answers[] = {
 	  0 },
 	{ "POST /stacks/shop/deploy", 200, CHANGES, 0 },
 	{ "POST /stacks/shop/deploy?prune=true", 200, "{\"Changes\":[]}", 0 },
-	{ "POST /stacks/shop/deploy?dry-run=true", 200, CHANGES, 0 },
-	{ "POST /stacks/shop/deploy?dry-run=true&prune=true", 200,
+	{ "POST /stacks/shop/deploy?dry=true&dry-run=true", 200, CHANGES, 0 },
+	{ "POST /stacks/shop/deploy?dry=true&dry-run=true&prune=true", 200,
 	  "{\"Changes\":[{\"Type\":\"service\",\"Name\":\"shop_web\",\"Action\""
 	  ":\"unchanged\"}]}",
 	  0 },
 	{ SERVICES_OF("quiet"), 200, "[]", 0 },
-	{ "POST /stacks/quiet/deploy?dry-run=true", 200,
+	{ "POST /stacks/quiet/deploy?dry=true&dry-run=true", 200,
 	  "{\"Changes\":[{\"Type\":\"config\",\"Name\":\"quiet_conf\","
 	  "\"Action\":\"update\",\"Fields\":[{\"Path\":\"Data\",\"From\":"
 	  "\"6 bytes\",\"To\":\"6 bytes\"}]},"
@@ -165,11 +165,12 @@ T(services_keep_their_version_if_the_registry_fails)
 		  "{\"ContainerSpec\":{\"Image\":\"" PINNED "\"}}}}]",
 		  0 },
 		{ "GET "
-		  "/distribution/nginx:1.25/json?service=shop_web&stack=shop"
+		  "/distribution/nginx:1.25/json?current=true"
 		  "&expected=sha256%3A" DIGITS DIGITS DIGITS DIGITS
-		  "&current=1",
+		  "&service=shop_web&stack=shop",
 		  503, "{\"message\":\"no route\"}", 0 },
-		{ "POST /stacks/shop/deploy?dry-run=true", 200, CHANGES, 0 },
+		{ "POST /stacks/shop/deploy?dry=true&dry-run=true", 200,
+		  CHANGES, 0 },
 		{ NULL, 0, NULL, 0 },
 	};
 	struct fake f;

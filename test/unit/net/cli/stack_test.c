@@ -28,10 +28,10 @@ static const struct fake_answer answers[] = {
 					      "shop") "," SERVICE("a9_x",
 								  "a9") "]",
 	  0 },
-	{ "GET /services?status=true&summary=true&" OF_SHOP, 200,
+	{ "GET /services?" OF_SHOP "&status=true&summary=true", 200,
 	  "[" SERVICE("shop_web", "shop") "," SERVICE("shop_db", "shop") "]",
 	  0 },
-	{ "GET /services?status=true&summary=true&" OF_NONE, 200, "[]", 0 },
+	{ "GET /services?" OF_NONE "&status=true&summary=true", 200, "[]", 0 },
 	{ ALL_TASKS_OF("none"), 200, "[]", 0 },
 	{ ALL_TASKS_OF("shop"), 200,
 	  "[{\"ID\":\"task1\",\"Spec\":{\"ContainerSpec\":{\"Image\":"

@@ -70,7 +70,7 @@
 		{ "POST /nodes/" ID "/update?version=9", 200, "", 0 },         \
 		{ "POST /nodes/" ID2 "/update?version=9", 200, "", 0 },        \
 		{ "DELETE /nodes/one?warn=true", 200, "", 0 },                 \
-		{ "DELETE /nodes/one?force=true&announce=true&warn=true", 200, \
+		{ "DELETE /nodes/one?announce=true&force=true&warn=true", 200, \
 		  "", 0 },                                                     \
 		{ "DELETE /nodes/gone?warn=true", 404,                         \
 		  "{\"message\":\"node gone not found\"}", 0 },                \

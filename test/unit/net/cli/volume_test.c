@@ -25,13 +25,12 @@ static const struct fake_answer answers[] = {
 	  "{\"Volumes\":[" ROW("b", USED) "," ROW("c",
 						  ",\"State\":\"away\"") "]}",
 	  0 },
-	{ "DELETE /volumes/db?report=1", 404,
+	{ "DELETE /volumes/db?report=true", 404,
 	  "{\"message\":\"no such volume\"}", 0 },
-	{ "DELETE /volumes/db?report=1&force=1", 204, "", 0 },
-	{ "DELETE /swarm/volumes/db?node=id-b&report=1", 204, "", 0 },
+	{ "DELETE /volumes/db?force=true&report=true", 204, "", 0 },
+	{ "DELETE /swarm/volumes/db?node=id-b&report=true", 204, "", 0 },
 
-	{ "POST /swarm/volumes/move?name=db&on=&to=b", 200, "{\"Move\":\"1\"}",
-	  0 },
+	{ "POST /swarm/volumes/move?name=db&to=b", 200, "{\"Move\":\"1\"}", 0 },
 	{ "GET /swarm/moves/1", 200,
 	  "{" MOVE("copying", ",\"Done\":1000,\"Total\":3000") "}", 0 },
 	{ "GET /swarm/moves/1", 503, "{\"message\":\"no leader\"}", 0 },
@@ -41,8 +40,7 @@ static const struct fake_answer answers[] = {
 			       "\"busy\",\"Text\":\"starts\\u001b on b\"}]}",
 	  0 },
 	{ "GET /swarm/moves/1", 200, "{" MOVE("done", "") "}", 0 },
-	{ "POST /swarm/volumes/move?name=db&on=&to=c", 200, "{\"Move\":\"2\"}",
-	  0 },
+	{ "POST /swarm/volumes/move?name=db&to=c", 200, "{\"Move\":\"2\"}", 0 },
 	{ "GET /swarm/moves/2", 200,
 	  "{" MOVE("failed", ",\"Err\":\"node b went down\"") "}", 0 },
 
@@ -99,7 +97,7 @@ T(a_removal_names_the_nodes_that_still_have_the_name)
 {
 	static const struct fake_answer everywhere[] = {
 		{ "GET /info", 200, "{\"Swarm\":{\"NodeID\":\"id-a\"}}", 0 },
-		{ "DELETE /volumes/db?report=1", 204, "", 0 },
+		{ "DELETE /volumes/db?report=true", 204, "", 0 },
 		{ "GET /swarm/volumes?name=db", 200,
 		  "{\"Volumes\":[" ROW("a", "") "," ROW("b\\u202e\\u2067",
 							"") "]}",
