@@ -86,12 +86,13 @@ $(call folder,core/rollout,core/api)
 $(call folder,core/user,core/api)
 $(call folder,core/evict,core/api core/agent)
 $(call folder,core/audit,core/history)
+$(call folder,core/migration,core/history)
 $(call folder,core/images,core/api)
 $(call folder,core/system_image,core/proxy)
 $(call folder,core/node,core/agent core/dispatcher core/gossip core/raft \
 	core/backup core/cert core/floating core/notify core/proxy core/rollout \
 	core/drill core/system_image core/user core/audit core/images \
-	core/evict core/protect core/public_dns)
+	core/evict core/protect core/public_dns core/migration)
 $(call folder,exec/os,core/codec)
 $(call folder,exec/archive,exec/os)
 $(call folder,exec/copier,core/protocol exec/os)

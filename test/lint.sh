@@ -99,12 +99,12 @@ grep -H '^#include "' $sources | awk "$folder_of"'
 	}' test/layers - | sort -u | grep . && bad=1
 
 # A feature is a folder of core/ that defines the row FOLDER_feature. Of the rest
-# of core/, only their list may name one.
+# of core/, only their list may name one, and the migrations of their objects.
 features=$(grep -H '^const struct feature [a-z_]*_feature = ' $sources |
 	sed -n 's,^core/\([a-z_]*\)/.* \1_feature = .*,\1,p' | paste -sd '|')
 if [ -n "$features" ]; then
 	grep -HnE "^#include \"core/($features)/|\b($features)_feature\b" $(echo "$sources" |
-		grep '^core/' | grep -vE "^core/(($features)/|node/features.c)") |
+		grep '^core/' | grep -vE "^core/(($features)/|migration/|node/features.c)") |
 		sed 's/^/lint: the centre names a feature: /' | grep . && bad=1
 fi
 
@@ -237,9 +237,10 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 } | sed 's/^/lint: add a row to core\/model\/stack\/behavior.c: /' | grep . && bad=1
 
 # Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
-# compared with words, nor an error with a constant, except in old.c and in the
-# readers of what other programs write.
+# compared with words, nor an error with a constant, except in the readers of
+# old records and of what other programs write.
 foreign='core/cert/exchange.c core/compose/ core/model/expand.c core/model/log_tag.c
+ core/migration/reasons.c
  core/model/reason/old.c core/model/team/sshd.c core/protocol/backup/order.c
  core/proxy/change.c exec/oci/runtime.c exec/runner/prepare.c
  exec/session/session_start.c net/cli/cli.c net/cli/container/cmd_run.c net/cli/docker/program.c

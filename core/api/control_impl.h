@@ -181,7 +181,6 @@ void control_secret_new(struct control *c);
 void control_secret_update(struct control *c);
 void control_secret_remove(struct control *c);
 void control_stack_deploy(struct control *c);
-void control_stack_undo(struct control *c);
 void control_stack_remove(struct control *c);
 void control_stack_stop(struct control *c);
 void control_stack_start(struct control *c);

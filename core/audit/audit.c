@@ -52,8 +52,7 @@ named_object(const struct control *c, const struct tx_op *op)
 		op->object ?: state_get(c->env->state, op->type, op->id);
 
 	return o != NULL && object_traits(o->type)->name != NULL &&
-			       !object_traits(o->type)->is_incidental &&
-			       o->type != OBJECT_STACK
+			       !object_traits(o->type)->is_incidental
 		       ? o
 		       : NULL;
 }

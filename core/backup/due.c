@@ -173,7 +173,7 @@ due_at(struct homes_view *v, const struct backup_series *s)
 		return BACKUP_NEVER;
 	next = due_next(p.schedule, tried);
 	return next < retry || p.mode == BACKUP_STOP ||
-			       reason_is(s->reason, s->err, REASON_CANCELLED)
+			       reason_is(s->reason, REASON_CANCELLED)
 		       ? next
 		       : retry;
 }

@@ -83,7 +83,7 @@ static bool
 is_repeated_after_move(const struct search *s, const struct backup_series *x)
 {
 	return x->failures == 1 && x->scheduled_at != 0 &&
-	       reason_is(x->reason, x->err, REASON_VOLUME_CHANGED) &&
+	       reason_is(x->reason, REASON_VOLUME_CHANGED) &&
 	       series_policy(s->homes, &x->of).mode != BACKUP_STOP &&
 	       llabs(s->env->now.wall_ns - x->tried_at) < REPEAT_NS;
 }
@@ -122,7 +122,7 @@ find_backup_failed(const struct search *s, const void *object,
 	const struct backup_series *x = object;
 
 	if (x->failures == 0 || !is_unattended(s, x) || x->is_lost ||
-	    reason_is(x->reason, x->err, REASON_CANCELLED) ||
+	    reason_is(x->reason, REASON_CANCELLED) ||
 	    is_repeated_after_move(s, x))
 		return false;
 	ret->cause =

@@ -79,7 +79,7 @@ repeat_is_possible(struct job_turn *t)
 	struct jobs others;
 
 	if (j->verb != BACKUP_SAVE ||
-	    !reason_is(j->reason, j->err, REASON_VOLUME_CHANGED))
+	    !reason_is(j->reason, REASON_VOLUME_CHANGED))
 		return false;
 	if (j->of.kind != BACKUP_OF_VOLUME)
 		return true;

@@ -392,7 +392,7 @@ is_only_in_backup(struct homes_view *v, const struct backup_series *s)
 	uint64_t key;
 
 	if (s->of.kind != BACKUP_OF_IMAGE || !series_is_gone(v, s) ||
-	    reason_is(s->reason, s->err, REASON_CANCELLED) ||
+	    reason_is(s->reason, REASON_CANCELLED) ||
 	    !image_ref_key(s->of.name, &key))
 		return false;
 	for (size_t i = 0; i < v->m->nodes.count; i++) {
@@ -428,7 +428,7 @@ maintain(struct homes_view *v, const struct backup_series *s)
 		to->is_lost = true;
 		to->failures = 0;
 	} else if (s->of.kind == BACKUP_OF_IMAGE && s->failures == 0 &&
-		   reason_is(s->reason, s->err, REASON_CANCELLED) &&
+		   reason_is(s->reason, REASON_CANCELLED) &&
 		   !series_is_gone(v, s)) {
 		to = homes_edit(v, s);
 		/* The next loss must not count as cancelled. */

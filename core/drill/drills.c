@@ -50,9 +50,8 @@ drill_edit(struct homes_view *v, const char *stack)
 const char *
 drill_failure(const struct drill *d)
 {
-	if (str_empty(d->err) ||
-	    reason_is(d->reason, d->err, REASON_CANCELLED) ||
-	    reason_is(d->reason, d->err, REASON_INTERRUPTED))
+	if (str_empty(d->err) || reason_is(d->reason, REASON_CANCELLED) ||
+	    reason_is(d->reason, REASON_INTERRUPTED))
 		return str_or(d->last_err, NULL);
 	return d->err;
 }
@@ -120,7 +119,7 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 		return 0;
 	if (str_empty(d->err))
 		return first_missed(d, schedule);
-	if (reason_is(d->reason, d->err, REASON_CANCELLED))
+	if (reason_is(d->reason, REASON_CANCELLED))
 		return next;
 	return next < d->ended_at + RETRY_NS ? next : d->ended_at + RETRY_NS;
 }

@@ -49,9 +49,7 @@ const char *
 floating_silent(const struct floating *f)
 {
 	for (uint32_t i = 0; i < f->candidates.count; i++)
-		if (reason_is(f->candidates.v[i].status.code,
-			      f->candidates.v[i].status.reason,
-			      REASON_NODE_DOWN))
+		if (reason_is(f->candidates.v[i].status.code, REASON_NODE_DOWN))
 			return f->candidates.v[i].node_id;
 	return NULL;
 }

@@ -4,11 +4,12 @@
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
-#include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/homes/homes.h"
+#include "core/manager/job.h"
 #include "core/manager/references.h"
 #include "core/manager/update/revision.h"
+#include "core/model/schedule.h"
 #include "core/state/tags.h"
 
 static bool
@@ -55,80 +56,27 @@ capture_stack(const struct state *s, const char *stack, struct arena *a)
 	return ret;
 }
 
+/* Returns whether the service's current version has not been seen to work yet.
+ * Only the rollback of a failed update leaves no previous spec. */
+static bool
+is_unsettled(const struct state *state, const char *service)
+{
+	const struct service *s = state_named(state, OBJECT_SERVICE, service);
+
+	return s != NULL && !schedule_of(&s->spec, NULL) &&
+	       (revision_returns_to_fallback(s) ||
+		(s->update_status != NULL && s->previous_spec == NULL) ||
+		(s->job != NULL ? job_run_of(state, s) != JOB_AT_REST
+				: control_count_failing(state, s) > 0));
+}
+
 bool
 capture_is_settled(const struct state *s, const struct stack_state *now)
 {
 	for (uint32_t i = 0; i < now->services.count; i++)
-		if (stack_service_is_unsettled(s, now->services.v[i].spec.name))
+		if (is_unsettled(s, now->services.v[i].spec.name))
 			return false;
 	return true;
-}
-
-/* ---- the step back of release 0.3.0 -------------------------------------- */
-
-static void
-add_services(struct stack_state *to, const struct stack_state *from,
-	     const char *stack, struct strings *left_out, struct arena *a)
-{
-	for (uint32_t i = 0; i < from->services.count; i++) {
-		const struct service_spec *s = &from->services.v[i].spec;
-
-		if (strings_has(left_out, s->name) ||
-		    !str_eq(kvs_get(&s->labels, STACK_LABEL), stack))
-			continue;
-		strings_add(left_out, a, s->name);
-		*array_push(&to->services, a) = from->services.v[i];
-	}
-}
-
-static void
-add_networks(struct stack_state *to, const struct stack_state *from,
-	     struct strings *left_out, struct arena *a)
-{
-	for (uint32_t i = 0; i < from->networks.count; i++) {
-		if (strings_has(left_out, from->networks.v[i].name))
-			continue;
-		strings_add(left_out, a, from->networks.v[i].name);
-		*array_push(&to->networks, a) = from->networks.v[i];
-	}
-}
-
-static struct content_owners
-owners_before(const struct content_owners *was, const struct content_owners *is,
-	      struct arena *a)
-{
-	struct content_owners ret = { 0 };
-	struct strings names = { 0 };
-
-	for (uint32_t i = 0; i < was->count; i++) {
-		strings_add(&names, a, was->v[i].spec.name);
-		*array_push(&ret, a) = was->v[i];
-	}
-	for (uint32_t i = 0; i < is->count; i++)
-		if (!strings_has(&names, is->v[i].spec.name))
-			*array_push(&ret, a) = is->v[i];
-	return ret;
-}
-
-struct stack_state
-capture_before(const struct stack_state *now, const struct stack_undo *u,
-	       struct arena *a)
-{
-	struct strings services = { 0 }, networks = { 0 };
-	struct stack_state ret = {
-		.secrets = owners_before(&u->was.secrets, &now->secrets, a),
-		.configs = owners_before(&u->was.configs, &now->configs, a),
-	};
-
-	for (uint32_t i = 0; i < u->new_services.count; i++)
-		strings_add(&services, a, u->new_services.v[i]);
-	for (uint32_t i = 0; i < u->new_networks.count; i++)
-		strings_add(&networks, a, u->new_networks.v[i]);
-	add_services(&ret, &u->was, u->name, &services, a);
-	add_services(&ret, now, u->name, &services, a);
-	add_networks(&ret, &u->was, &networks, a);
-	add_networks(&ret, now, &networks, a);
-	return ret;
 }
 
 /* ---- forgetting ---------------------------------------------------------- */

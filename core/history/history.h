@@ -56,10 +56,6 @@ const char *history_author(const struct control *c);
  * from outside. The result is in a, and points into the tables. */
 struct stack_state capture_stack(const struct state *s, const char *stack,
 				 struct arena *a);
-/* Returns the stack as it would be after a rollback by these notes. The result
- * is in a, and points into both. */
-struct stack_state capture_before(const struct stack_state *now,
-				  const struct stack_undo *u, struct arena *a);
 /* Returns whether all services of the stack have been seen to work. */
 bool capture_is_settled(const struct state *s, const struct stack_state *now);
 /* Returns whether the saved state refers to data of o other than its current

@@ -126,7 +126,7 @@ patience_ns(const struct stack_entry *e)
 void
 patience_with_start(struct trial *t, struct subject *x, struct service_clock *c)
 {
-	const struct why held = update_why(x->s, NULL);
+	const struct why held = update_why(x->s);
 	const struct task *k =
 		x->startup.s != NULL ? find_starting(t, x) : NULL;
 	const char *overdue = held.reason == REASON_AWAITS_APPLICATION

@@ -334,15 +334,12 @@ new_entry(struct recording *r, uint64_t number, enum entry_kind kind)
 }
 
 static bool
-has_room_for(const struct tx *tx, const struct stack_state *state,
-	     const struct stack_state *other)
+has_room_for(const struct tx *tx, const struct stack_state *state)
 {
 	owned(buf_fini) struct buf packed = { .secret = true };
 
 	tx_pack(tx, &packed);
 	model_pack(&stack_state_type, state, &packed);
-	if (other != NULL)
-		model_pack(&stack_state_type, other, &packed);
 	return packed.len + 2 * ANSWER_BYTES <= TX_BYTES_MAX;
 }
 
@@ -354,27 +351,8 @@ close_entry(const struct recording *r, struct stack_entry *e)
 
 	e->variables = NULL;
 	e->was_settled = capture_is_settled(s, &now);
-	if (has_room_for(&r->c->ret->tx, &now, NULL))
+	if (has_room_for(&r->c->ret->tx, &now))
 		e->state = model_dup(&stack_state_type, &now, object_arena(e));
-}
-
-/* Restore points may name the stack as it was found by the number 1 already. */
-static void
-keep_step_back(struct recording *r, const struct stack_entry *found)
-{
-	const struct stack_undo *notes =
-		state_named(r->c->env->state, OBJECT_STACK, r->stack);
-	struct stack_state before;
-	struct stack_entry *e;
-
-	if (notes == NULL || found->state == NULL)
-		return;
-	before = capture_before(found->state, notes, r->c->a);
-	if (!has_room_for(&r->c->ret->tx, &before, found->state))
-		return;
-	e = new_entry(r, 0, ENTRY_FOUND);
-	e->was_settled = true;
-	e->state = model_dup(&stack_state_type, &before, object_arena(e));
 }
 
 /* The leader's verdict comes a while after the last update has completed. */
@@ -525,31 +503,12 @@ begin_entry(struct recording *r)
 		last = found_entry(r);
 	if (last != NULL)
 		close_entry(r, last);
-	if (last != NULL && r->all.count == 0)
-		keep_step_back(r, last);
 	e = next_entry(r, last != NULL ? last->number + 1 : first_number(r));
 	put_variables(e, variables_after(r));
 	if (r->said != NULL)
 		e->message = arena_strdup(object_arena(e), q->params.message);
 	retention_apply(r->edits, r->all, r->c->a);
 	return e;
-}
-
-/* A rollback or a removal has deleted them already. */
-static void
-drop_notes(const struct recording *r)
-{
-	const struct tx *tx = &r->c->ret->tx;
-	const struct stack_undo *notes =
-		state_named(r->c->env->state, OBJECT_STACK, r->stack);
-
-	if (notes == NULL)
-		return;
-	for (size_t i = 0; i < tx->count; i++)
-		if (tx->ops[i].type == OBJECT_STACK &&
-		    str_eq(tx->ops[i].id, notes->head.id))
-			return;
-	edits_delete(r->edits, notes);
 }
 
 /* The record of the removal stays for a while: see judge.c. */
@@ -574,7 +533,6 @@ record(struct recording *r)
 	struct stack_entry *e;
 
 	r->all = history_entries(s, r->stack, r->c->a);
-	drop_notes(r);
 	if (is_empty(r, true)) {
 		delete_history(r);
 		return 0;

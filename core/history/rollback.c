@@ -414,6 +414,13 @@ rollback_request(struct control *c)
 		return_to_number(c, all, to);
 	else if (all.count > 0)
 		take_last_back(c, all);
+	else if (!controllers_has_stack(c->env->state, c->r->target))
+		control_error(c->ret, 404, "nothing found in stack: %s",
+			      c->r->target);
 	else
-		control_stack_undo(c);
+		control_error(c->ret, 409,
+			      "stack %s has no earlier version to roll back "
+			      "to: deploy its earlier compose files, or use "
+			      "\"swarm service rollback\"",
+			      c->r->target);
 }

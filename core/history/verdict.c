@@ -144,7 +144,7 @@ last_failure(const struct trial *t, const struct service *s)
 	const struct task *ret = NULL;
 	struct update_failure f = { 0 };
 
-	(void)update_failure_of(s, t->a, &f); /* or no task is named */
+	(void)update_failure_of(s, &f); /* or no task is named */
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *k = all.v[i];
 
@@ -264,7 +264,7 @@ explain_update(const struct subject *x, struct arena *a)
 	struct update_failure f;
 
 	if (k == NULL || !(update_is_paused(x->s) || x->view.undone) ||
-	    !update_failure_of(x->s, a, &f))
+	    !update_failure_of(x->s, &f))
 		return x->why;
 	/* The updater's text may say that only a user can roll back. */
 	if (x->member.rolls_back &&

@@ -27,8 +27,7 @@ bool
 node_grace_is_silent(const struct node_object *n)
 {
 	return n->status.state == NODE_DOWN &&
-	       reason_is(n->status.reason, n->status.message,
-			 REASON_NODE_SILENT);
+	       reason_is(n->status.reason, REASON_NODE_SILENT);
 }
 
 bool

@@ -9,7 +9,6 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/model/naming.h"
-#include "core/model/stack/stack_undo.h"
 #include "core/protocol/stack.h"
 #include "core/state/tags.h"
 
@@ -74,15 +73,6 @@ controllers_has_stack(const struct state *s, const char *name)
 	return tags_find(s, SERVICES_OF_STACK, name).count > 0;
 }
 
-/* Docker's client removes a stack piece by piece, and leaves its notes. Their
- * contents are deleted in the next sweep. */
-static void
-drop_notes(struct sweep *w, const struct stack_undo *u, struct tx *tx)
-{
-	if (!controllers_has_stack(w->s, u->name))
-		tx_delete(tx, OBJECT_STACK, u->head.id, u->head.version.index);
-}
-
 void
 content_sweep(struct controllers *m, struct tx *tx)
 {
@@ -99,8 +89,6 @@ content_sweep(struct controllers *m, struct tx *tx)
 	keep_owned(&w, OBJECT_SECRET);
 	keep_owned(&w, OBJECT_CONFIG);
 	keep_used(&w);
-	for (size_t i = 0; i < state_count(w.s, OBJECT_STACK); i++)
-		drop_notes(&w, state_at(w.s, OBJECT_STACK, i), tx);
 	state_each (struct content, c, w.s, OBJECT_CONTENT) {
 		if (map_get(&w.unused, c->head.id) == NULL)
 			continue;

@@ -5,6 +5,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/feature.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 
 static bool
 same_status(const struct task_status *a, const struct task_status *b)
@@ -49,19 +50,6 @@ take_status(struct task *t, const struct task_status *status)
 		t->status.state = TASK_REJECTED;
 }
 
-/* Tasks that an earlier release started have no running_at: they ran at the
- * latest when RUNNING was last reported. */
-static void
-note_running(struct task *t, const struct task_status *status)
-{
-	if (t->running_at != 0)
-		return;
-	if (status->state == TASK_RUNNING)
-		t->running_at = status->timestamp;
-	else if (t->status.state == TASK_RUNNING)
-		t->running_at = t->status.timestamp;
-}
-
 /* Returns the status to store. The feature that asks for proof also ends the
  * wait, and reports what is missing until then. */
 static struct task_status
@@ -93,11 +81,15 @@ controllers_task_status(struct controllers *m, struct now now,
 	const struct task *old = state_get(m->state, OBJECT_TASK, task_id);
 	struct task *mine = task_in_tx(tx, task_id);
 	const struct task *t = mine != NULL ? mine : old;
+	owned(arena_fini) struct arena a = { 0 };
 	struct task_status status;
 
 	if (t == NULL || !str_eq(t->node_id, from_node))
 		return;
 	status = status_for(m, t, reported);
+	/* A node repeats the status that it has stored, of whatever release. */
+	if (old_status_needs_code(&status))
+		old_status_add_code(&status, &a);
 	if (status.state < t->status.state || status.state < TASK_ACCEPTED ||
 	    status.state > TASK_REJECTED || same_status(&t->status, &status))
 		return;
@@ -105,7 +97,8 @@ controllers_task_status(struct controllers *m, struct now now,
 		mine = object_clone(old);
 		tx_put(tx, mine, old->head.version.index);
 	}
-	note_running(mine, &status);
+	if (mine->running_at == 0 && status.state == TASK_RUNNING)
+		mine->running_at = status.timestamp;
 	take_status(mine, &status);
 	mine->status.applied_at = now.wall_ns;
 	mine->status.applied_by = arena_strdup(object_arena(mine), m->node_id);

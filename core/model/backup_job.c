@@ -140,13 +140,6 @@ TYPE(backup_job, "BackupJob",
 /* clang-format on */
 
 bool
-backup_has_options(const struct backup_options *o)
-{
-	return o->takes_over || o->accepts || o->repairs || o->salvages ||
-	       !str_empty(o->path);
-}
-
-bool
 backup_jobs_share_group(const struct backup_job *x, const struct backup_job *y)
 {
 	return str_eq(x->run, y->run) &&

@@ -118,7 +118,6 @@ struct backup_options {
 	bool salvages;	  /* restore whatever is intact */
 	const char *path; /* restore only this */
 };
-bool backup_has_options(const struct backup_options *o);
 
 struct backup_job {
 	struct object head;

@@ -28,15 +28,13 @@ update_was_undone(const struct service *s)
 }
 
 struct why
-update_why(const struct service *s, struct arena *a)
+update_why(const struct service *s)
 {
 	const struct update_status *u = s->update_status;
 
 	if (state_of(s) != UPDATE_UPDATING &&
 	    state_of(s) != UPDATE_ROLLBACK_STARTED)
 		return (struct why){ REASON_NONE, .text = "" };
-	if (str_empty(u->reason))
-		return old_why(old_update_wait(u), a);
 	if (str_empty(u->waits))
 		return (struct why){ REASON_NONE, .text = "" };
 	return (struct why){ reason_named(u->reason), u->waits,
@@ -46,13 +44,13 @@ update_why(const struct service *s, struct arena *a)
 const char *
 update_wait(const struct service *s)
 {
-	return str_or(update_why(s, NULL).text, NULL);
+	return str_or(update_why(s).text, NULL);
 }
 
 bool
 update_is_stranded(const struct service *s)
 {
-	const enum reason r = update_why(s, NULL).reason;
+	const enum reason r = update_why(s).reason;
 
 	return r != REASON_NONE && s->stopped_at == 0 &&
 	       !reason_awaits_service(r) && r != REASON_AWAITS_DATA &&
@@ -74,20 +72,14 @@ update_status_wait(struct update_status *u, const struct why *why,
 }
 
 bool
-update_failure_of(const struct service *s, struct arena *a,
-		  struct update_failure *ret)
+update_failure_of(const struct service *s, struct update_failure *ret)
 {
 	const struct update_status *u = s->update_status;
-	struct update_failure f;
 
-	if (u == NULL)
+	if (u == NULL || str_empty(u->failed_task))
 		return false;
-	f = (struct update_failure){ u->failed_task, str_or(u->failure, "") };
-	if (str_empty(f.task_id))
-		f.text = old_update_failure(u->message, a, &f.task_id);
-	if (f.text == NULL)
-		return false;
-	*ret = (struct update_failure){ f.task_id, task_reason(f.text) };
+	*ret = (struct update_failure){ u->failed_task,
+					task_reason(str_or(u->failure, "")) };
 	return true;
 }
 
@@ -101,18 +93,16 @@ update_status_fail(struct update_status *u, const char *task_id,
 }
 
 struct why
-task_status_why(const struct task_status *s, struct arena *a)
+task_status_why(const struct task_status *s)
 {
-	if (str_empty(s->reason))
-		return old_why(s->err, a);
-	return (struct why){ reason_named(s->reason), str_or(s->err, ""),
-			     str_or(s->awaited, NULL) };
+	return (struct why){ failure_reason(s->reason, s->err),
+			     str_or(s->err, ""), str_or(s->awaited, NULL) };
 }
 
 enum reason
 task_reason_code(const struct task *t)
 {
-	return task_status_why(&t->status, NULL).reason;
+	return task_status_why(&t->status).reason;
 }
 
 void
@@ -152,7 +142,7 @@ task_is_pulling(const struct task *t)
 bool
 task_status_is_restart(const struct task_status *s)
 {
-	return reason_is(s->reason, s->message, REASON_RESTARTED);
+	return reason_is(s->reason, REASON_RESTARTED);
 }
 
 bool

@@ -12,9 +12,8 @@ bool update_is_paused(const struct service *s);
 /* Returns whether the managers have rolled back a failed update. */
 bool update_was_undone(const struct service *s);
 
-/* Returns why an update or rollback waits; REASON_NONE if it does not. a may be
- * NULL if the name of the awaited service is not needed. */
-struct why update_why(const struct service *s, struct arena *a);
+/* Returns why an update or rollback waits; REASON_NONE if it does not. */
+struct why update_why(const struct service *s);
 /* Returns only the text, or NULL. */
 const char *update_wait(const struct service *s);
 /* Returns whether an update or rollback is keeping the old tasks for a reason
@@ -31,15 +30,14 @@ struct update_failure {
 	const char *text; /* "non-zero exit (1)" */
 };
 /* Returns false unless a task has paused the update or rolled it back. */
-bool update_failure_of(const struct service *s, struct arena *a,
-		       struct update_failure *ret);
+bool update_failure_of(const struct service *s, struct update_failure *ret);
 /* Records that a task has failed the update. The caller writes the state and
  * the message. */
 void update_status_fail(struct update_status *u, const char *task_id,
 			const char *text, struct arena *a);
 
-/* Returns the task's error with its code. a may be NULL, as above. */
-struct why task_status_why(const struct task_status *s, struct arena *a);
+/* Returns the task's error with its code. */
+struct why task_status_why(const struct task_status *s);
 enum reason task_reason_code(const struct task *t);
 /* Sets the error and its code, with copies in a. */
 void task_status_explain(struct task_status *s, struct why why,

@@ -283,6 +283,12 @@ uint64_t change_deadline(const struct node *n);
 void change_apply_committed(struct node *n);
 /* Proposes the next change of the dispatcher or the controllers. */
 void change_internal(struct node *n);
+
+/* migrate.c: proposes the next transaction of the migrations, unless one is
+ * pending. Returns true once none is left. */
+bool migrate_step(struct node *n);
+/* Call while this node is not the leader. */
+void migrate_reset(struct node *n);
 /* The calls of the controllers, and their results. */
 void change_send_calls(struct node *n);
 void change_take_result(struct node *n, const struct call_result *r);

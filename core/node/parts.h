@@ -190,6 +190,12 @@ struct own_change {
 	bool statuses;
 };
 
+/* How far a new leader is with the migrations: migrate.c. */
+struct migration_progress {
+	size_t at;			 /* the position in their list */
+	const struct migration *pending; /* of the proposed transaction */
+};
+
 /* Changes that are proposed but not committed yet: change.c. */
 struct node_changes {
 	struct list list; /* by raft index */
@@ -200,6 +206,7 @@ struct node_changes {
 	struct own_change own;
 	bool dirty;	     /* the controllers have work to do */
 	uint64_t ca_next_ms; /* see ca_step() */
+	struct migration_progress migration;
 };
 
 /* Receipts of answered writes, and when to delete old ones: change.c. */

@@ -10,7 +10,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
-#include "core/model/reason/old.h"
+#include "core/protocol/volume/volume_job.h"
 #include "core/model/text.h"
 #include "core/point/points.h"
 #include "core/protocol/volume/unnamed.h"

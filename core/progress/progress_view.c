@@ -84,7 +84,7 @@ static const char *
 why_held(const struct service *s, const struct progress_view *v,
 	 struct arena *a)
 {
-	const struct why why = update_why(s, a);
+	const struct why why = update_why(s);
 	const char *cannot = v->update_state == UPDATE_UPDATING
 				     ? "cannot be updated:"
 				     : "cannot be rolled back:";
@@ -165,13 +165,13 @@ progress_look(const struct service *s, struct task_list *tasks, struct arena *a,
 			     t->desired_state == TASK_RUNNING &&
 			     !t->status.lost;
 		b->err = t->status.err;
-		b->awaited = task_status_why(&t->status, a).awaited;
+		b->awaited = task_status_why(&t->status).awaited;
 	}
 	for (uint32_t i = 0; i < v->bar_count; i++) {
 		v->running += v->bars[i].running;
 		v->awaited = v->awaited ?: v->bars[i].awaited;
 	}
-	v->awaited = v->awaited ?: update_why(s, a).awaited;
+	v->awaited = v->awaited ?: update_why(s).awaited;
 	outcome_of(s, tasks->v, tasks->count, a, &v->outcome);
 	if (updater_decides(s))
 		v->outcome.failure = NULL;

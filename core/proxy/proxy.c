@@ -284,7 +284,7 @@ proxies_step(struct controllers *m, struct plan *p)
 	} else if (c->proxy == NULL ||
 		   !model_equal(&proxy_shared_type, c->proxy, &shared)) {
 		to = edits_change(&p->edits, c);
-		if (c->proxy == NULL) /* see proxy_image_of() */
+		if (c->proxy == NULL) /* see migrate_proxy_image() */
 			(void)system_image_edit(to, SYSTEM_IMAGE_PROXY);
 		to->proxy = arena_alloc(object_arena(to), sizeof(shared));
 		model_copy(&proxy_shared_type, &shared, object_arena(to),

@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "core/base/time_text.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "exec/copier/subpath.h"
 #include "core/model/disk_space.h"
 
@@ -24,7 +24,7 @@ fail_for_room(uint64_t bytes, uint64_t free_bytes, uint64_t spare_bytes,
 		e, REASON_NEEDS_ROOM,
 		err_set(e, -ENOSPC,
 			"the copy needs %s more, but its disk has %s free, of "
-			"which %s must stay free; " COPY_NEEDS_ROOM,
+			"which %s must stay free; make room there",
 			needed, left, spare));
 }
 
@@ -48,7 +48,7 @@ room_check(int fd, uint64_t bytes, uint64_t inodes, struct err *e)
 			e, REASON_NEEDS_ROOM,
 			err_set(e, -ENOSPC,
 				"the copy needs %llu more files, but its disk "
-				"has only %llu free inodes; " COPY_NEEDS_ROOM,
+				"has only %llu free inodes; make room there",
 				(unsigned long long)inodes,
 				(unsigned long long)fs.f_favail));
 	return 0;

@@ -10,7 +10,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/api_proxy.h"
 #include "exec/mount/foreign.h"
 #include "exec/mount/volumes_remove.h"

@@ -13,7 +13,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/proxy/balancers.h"
 #include "core/proxy/config.h"
 #include "core/proxy/cuts.h"
@@ -350,7 +350,7 @@ is_missing_port(struct proxy_driver *d)
 		    !(d->serves && str_starts(owner, "haproxy")))
 			return err_because(&d->failure, REASON_PORT_TAKEN,
 					   err_set(&d->failure, -EADDRINUSE,
-						   "port %u" PROXY_PORT_TAKEN
+						   "port %u is in use by "
 						   "%s",
 						   ports[i], owner)) < 0;
 	return false;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/backup/order.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
@@ -355,7 +355,7 @@ static const struct diagnosis {
 	  "only one" },
 	{ RESTIC_MISSING,
 	  { "unable to open config file", "repository does not exist" },
-	  BACKUP_NO_REPOSITORY,
+	  "the target has no such repository",
 	  "check the name, and that its disk is mounted; \"swarm backup target "
 	  "set\" starts a new series of backups" },
 };

@@ -13,7 +13,7 @@ cause_of(const struct search *s, const struct service *service,
 	struct update_failure failure;
 	const struct task *t;
 
-	if (!update_failure_of(service, s->a, &failure))
+	if (!update_failure_of(service, &failure))
 		return arena_strdup(s->a, message);
 	t = state_get(s->env->state, OBJECT_TASK, failure.task_id);
 	return arena_printf(s->a, "%s, because %s failed: %s", what,

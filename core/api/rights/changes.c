@@ -297,9 +297,9 @@ static int (*const checks[OBJECT_TYPE_COUNT])(const struct review *w,
 	[OBJECT_SERVICE] = check_service, [OBJECT_TASK] = check_task,
 	[OBJECT_NETWORK] = check_network, [OBJECT_SECRET] = check_owner,
 	[OBJECT_CONFIG] = check_owner,	  [OBJECT_CONTENT] = check_content,
-	[OBJECT_CLUSTER] = check_cluster, [OBJECT_STACK] = check_own,
-	[OBJECT_POINT] = check_point,	  [OBJECT_FILL] = check_own,
-	[OBJECT_VOLUME] = check_own,	  [OBJECT_ENTRY] = check_own,
+	[OBJECT_CLUSTER] = check_cluster, [OBJECT_POINT] = check_point,
+	[OBJECT_FILL] = check_own,	  [OBJECT_VOLUME] = check_own,
+	[OBJECT_ENTRY] = check_own,
 };
 
 bool

@@ -313,28 +313,5 @@ stack_return(struct control *c, const struct stack_undo *u, const char *warning)
 	restore_owners(&w, OBJECT_CONFIG, &u->was.configs);
 	restore_services(&w, u);
 	stack_check_removed(&w);
-	stack_undo_drop(&w);
 	stack_end(&w, c->r->params.dry_run);
-}
-
-void
-control_stack_undo(struct control *c)
-{
-	const char *name = c->r->target;
-	const struct stack_undo *u =
-		state_named(c->env->state, OBJECT_STACK, name);
-
-	if (!controllers_has_stack(c->env->state, name)) {
-		control_error(c->ret, 404, "nothing found in stack: %s", name);
-		return;
-	}
-	if (u == NULL) {
-		control_error(c->ret, 409,
-			      "stack %s has no earlier version to roll back "
-			      "to: deploy its earlier compose files, or use "
-			      "\"swarm service rollback\"",
-			      name);
-		return;
-	}
-	stack_return(c, u, NULL);
 }

@@ -567,7 +567,6 @@ control_stack_remove(struct control *c)
 	stack_begin(&w, c, &none);
 	prune_all(&w);
 	stack_check_removed(&w);
-	stack_undo_drop(&w);
 	control_one_offs_remove(c, w.name);
 	stack_end(&w, false);
 }

@@ -12,9 +12,6 @@
 const char *stack_of(const struct object *o);
 /* Returns false after a reply if the parameter "message" is too long. */
 bool stack_check_message(struct control *c);
-/* Returns whether the service's current version has not been seen to work
- * yet. */
-bool stack_service_is_unsettled(const struct state *state, const char *service);
 /* rollback.c: processes c as a request to apply these undo notes. warning may
  * be NULL. */
 void stack_return(struct control *c, const struct stack_undo *u,
@@ -117,9 +114,6 @@ struct stack_change *stack_note_service(struct stack_work *w,
  * it refuses the request and returns NULL. */
 struct stack_undo;
 const char *stack_plan(struct control *c, const struct stack_undo *u);
-
-/* undo.c: deletes the undo notes of the stack, if it has any. */
-void stack_undo_drop(struct stack_work *w);
 
 /* only.c: restricts the stack to the services in the "only" parameter, if it is
  * given. Returns false after a reply. */

@@ -193,7 +193,7 @@ takeover_consider(struct controllers *m, struct homes_view *v,
 			await(m, v, n->down_since + DOWN_NS);
 	if (last != NULL && last->way == MOVE_TAKEOVER &&
 	    move_is_too_early(v, last) &&
-	    !reason_is(last->reason, last->why, REASON_NODE_BACK))
+	    !reason_is(last->reason, REASON_NODE_BACK))
 		return;
 	if (l.n != NULL && !l.is_sealed && is_halted(v, g))
 		(void)takeover_begin(v, g, l.n, m->rand_state);

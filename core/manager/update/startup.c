@@ -214,7 +214,7 @@ neighbor_until(const struct startup *u, const struct neighbor *n,
 	int64_t ret = 0;
 
 	if (n->may_be_needed &&
-	    update_why(n->s, NULL).reason == REASON_AWAITS_SERVICE)
+	    update_why(n->s).reason == REASON_AWAITS_SERVICE)
 		return STILL_STARTING;
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];

@@ -144,31 +144,21 @@ proxy_status_of(const struct task *t)
 		       : NULL;
 }
 
-/* Since 0.5.0, a cluster notes the image with which its proxies begin. */
-static bool
-has_former_default(const struct cluster *c)
-{
-	const struct system_image *x = system_image_find(c, SYSTEM_IMAGE_PROXY);
-
-	return x != NULL ? str_eq(str_or(x->image, x->tried), PROXY_IMAGE_MUSL)
-			 : c->proxy != NULL;
-}
-
 const char *
 proxy_image_of(const struct cluster *c)
 {
+	const struct system_image *x = system_image_find(c, SYSTEM_IMAGE_PROXY);
+	const bool uses_musl = x != NULL && str_eq(str_or(x->image, x->tried),
+						   PROXY_IMAGE_MUSL);
+
 	return str_or(kvs_get(&c->spec.labels, LABEL_PROXY_IMAGE),
-		      has_former_default(c) ? PROXY_IMAGE_MUSL
-					    : PROXY_IMAGE_DEFAULT);
+		      uses_musl ? PROXY_IMAGE_MUSL : PROXY_IMAGE_DEFAULT);
 }
 
 bool
 proxy_uses_ingress(const struct cluster *c)
 {
-	const char *source = kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE);
-
-	return str_empty(source) ? c->prefers_ingress
-				 : str_eq(source, "ingress");
+	return !str_eq(kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE), "host");
 }
 
 struct strings

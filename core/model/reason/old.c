@@ -4,19 +4,17 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/model/settings.h"
 
 #define AWAITS_SERVICE "waiting for service "
 
 /* ---- records of earlier releases ----------------------------------------- */
 
-/* The messages of 0.5.0 and earlier. Without an end, begin is the whole text.
- */
+/* The errors of tasks in 0.5.0 and earlier. The first row that matches counts.
+ * Without an end, begin is the whole text. */
 static const struct {
 	enum reason reason;
 	const char *begin, *end;
 } texts[] = {
-	/* For old_why(), which takes the first row that matches. */
 	{ REASON_SERVICE_MISSING, AWAITS_SERVICE, "does not exist" },
 	{ REASON_SERVICE_STOPPED, AWAITS_SERVICE, ", which is stopped" },
 	{ REASON_SERVICE_FAILED, AWAITS_SERVICE, ", whose update has failed" },
@@ -30,17 +28,6 @@ static const struct {
 	{ REASON_CONSTRAINTS, "assigned node no longer meets constraints",
 	  NULL },
 	{ REASON_MISSING_DATA, "it would start without its data at ", "" },
-	{ REASON_RESTARTED, "restarted", NULL },
-	/* Of other records. */
-	{ REASON_CANCELLED, "a user cancelled it", NULL },
-	{ REASON_INTERRUPTED, "the cluster was restored before it ended",
-	  NULL },
-	{ REASON_VOLUME_CHANGED,
-	  "it was moved, replaced or removed meanwhile: try again", NULL },
-	{ REASON_NODE_SILENT, "heartbeat failure", NULL },
-	{ REASON_NODE_LEFT, "the node left the cluster", NULL },
-	{ REASON_NODE_DOWN, "is down", NULL },
-	{ REASON_NODE_BACK, "its host is back", NULL },
 };
 
 static bool
@@ -50,15 +37,6 @@ matches(const char *text, size_t row)
 		return str_eq(text, texts[row].begin);
 	return str_starts(text, texts[row].begin) &&
 	       str_ends(text, texts[row].end);
-}
-
-bool
-old_has_reason(const char *text, enum reason r)
-{
-	for (size_t i = 0; i < ARRAY_LEN(texts) && !str_empty(text); i++)
-		if (texts[i].reason == r && matches(text, i))
-			return true;
-	return false;
 }
 
 struct why
@@ -80,6 +58,34 @@ old_why(const char *text, struct arena *a)
 	return w;
 }
 
+static bool
+is_restart(const struct task_status *s)
+{
+	return str_eq(s->message, "restarted");
+}
+
+bool
+old_status_needs_code(const struct task_status *s)
+{
+	const enum reason r = str_empty(s->reason)
+				      ? old_why(s->err, NULL).reason
+				      : REASON_NONE;
+
+	return (r != REASON_NONE && r != REASON_OTHER) ||
+	       (str_empty(s->reason) && is_restart(s));
+}
+
+void
+old_status_add_code(struct task_status *s, struct arena *a)
+{
+	const struct why why = old_why(s->err, a);
+
+	s->reason = reason_name(is_restart(s) ? REASON_RESTARTED : why.reason);
+	s->awaited = why.awaited;
+}
+
+/* ---- phrases ------------------------------------------------------------- */
+
 static const char *
 after(const char *text, const char *part)
 {
@@ -87,56 +93,6 @@ after(const char *text, const char *part)
 
 	return at != NULL ? at + strlen(part) : NULL;
 }
-
-const char *
-old_update_wait(const struct update_status *u)
-{
-	if (u->state != UPDATE_UPDATING)
-		return after(u->message, "; the rollback waits: ");
-	return str_empty(u->message) || str_ends(u->message, " in progress")
-		       ? NULL
-		       : u->message;
-}
-
-const char *
-old_update_failure(const char *message, struct arena *a,
-		   const char **ret_task_id)
-{
-	const char *id = after(message, "termination of task ");
-	size_t len;
-
-	if (id == NULL)
-		return NULL;
-	len = strcspn(id, ":");
-	*ret_task_id = arena_strndup(a, id, len);
-	return id + len + strspn(id + len, ": ");
-}
-
-/* Parts of the errors of copies, backups and proxies in 0.5.0 and earlier. */
-static const struct {
-	enum reason reason;
-	const char *part;
-} failures[] = {
-	{ REASON_PAUSE_TOO_SHORT, LABEL_MAX_PAUSE },
-	{ REASON_PAUSE_BROKEN, VOLUME_PAUSE_BROKEN },
-	{ REASON_STILL_BUSY, MIRROR_STILL_BUSY },
-	{ REASON_NEEDS_ROOM, COPY_NEEDS_ROOM },
-	{ REASON_STANDBY_IS_AHEAD, TRACKING_STANDBY_IS_AHEAD },
-	{ REASON_SNAPSHOT_DAMAGED, SNAPSHOT_DAMAGED },
-	{ REASON_NO_REPOSITORY, BACKUP_NO_REPOSITORY },
-	{ REASON_PORT_TAKEN, PROXY_PORT_TAKEN },
-};
-
-enum reason
-old_failure_reason(const char *text)
-{
-	for (size_t i = 0; i < ARRAY_LEN(failures); i++)
-		if (after(text, failures[i].part) != NULL)
-			return failures[i].reason;
-	return str_empty(text) ? REASON_NONE : REASON_OTHER;
-}
-
-/* ---- phrases ------------------------------------------------------------- */
 
 static const struct {
 	enum phrase phrase;

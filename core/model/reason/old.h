@@ -2,7 +2,8 @@
  * old.h - reads the text of our own messages where there is no code
  * (reason.h). No other file may do that. There are three cases:
  *
- * - Records and errors of a release before 0.6.0. Their texts are frozen here.
+ * - Statuses of tasks from before 0.6.0, which nodes may have stored. Their
+ *   texts are frozen here. core/migration/reasons.c has those of other records.
  * - Errors of the Docker API. Docker's own clients match the same words.
  * - Messages that are shortened or passed on for display.
  */
@@ -14,30 +15,18 @@
 
 /* ---- records of earlier releases ---- */
 
-bool old_has_reason(const char *text, enum reason r);
 /* Translates the error of a task, or the reason why an update waits. The name
  * of the awaited service is allocated in a, and is left out if a is NULL. */
 struct why old_why(const char *text, struct arena *a);
-/* Returns why the active update or rollback waits, or NULL. */
-const char *old_update_wait(const struct update_status *u);
-/* Returns the error of the task that has failed an update, or NULL. */
-const char *old_update_failure(const char *message, struct arena *a,
-			       const char **ret_task_id);
+/* Returns whether s has no code, but one of the texts that now have one. */
+bool old_status_needs_code(const struct task_status *s);
+/* Adds that code. The name of an awaited service is allocated in a. */
+void old_status_add_code(struct task_status *s, struct arena *a);
 
-/* Translates the error of a copy, a backup or a proxy. */
-enum reason old_failure_reason(const char *text);
-
-/* Nodes and clients of 0.5.0 match these texts, so they must not change. */
-#define BACKUP_NO_REPOSITORY "the target has no such repository"
-#define COPY_NEEDS_ROOM "make room there"
+/* These texts are matched below, so they must not change. */
 #define FINDING_NEEDS_NOTHING "Nothing needs to be done"
 #define JOIN_WARNING "warning: joined, but "
-#define MIRROR_STILL_BUSY "its last round has not ended yet"
-#define PROXY_PORT_TAKEN " is in use by "
-#define SNAPSHOT_DAMAGED "its snapshot has lost files, or they were changed"
-#define TRACKING_STANDBY_IS_AHEAD "the standby has writes that the home lacks"
 #define VOLUME_IN_USE "volume is in use - ["
-#define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
 
 /* ---- phrases ---- */
 

@@ -4,7 +4,6 @@
 #include <stdarg.h>
 
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
 
 /* These names are stored, and are part of the API. They never change. */
 static const char *const names[REASON_COUNT] = {
@@ -59,16 +58,17 @@ reason_named(const char *name)
 }
 
 bool
-reason_is(const char *code, const char *text, enum reason r)
+reason_is(const char *code, enum reason r)
 {
-	return str_empty(code) ? old_has_reason(text, r)
-			       : str_eq(code, names[r]);
+	return str_eq(code, names[r]);
 }
 
 enum reason
 failure_reason(const char *code, const char *text)
 {
-	return str_empty(code) ? old_failure_reason(text) : reason_named(code);
+	if (str_empty(code))
+		return str_empty(text) ? REASON_NONE : REASON_OTHER;
+	return reason_named(code);
 }
 
 const char *

@@ -3,9 +3,9 @@
  * accompanies the text. Decisions read the code, so the text can be reworded.
  *
  * A code is stored and sent as its name. A name that this release does not know
- * counts as REASON_OTHER, so adding a code needs no upgrade rule. Records
- * without a code are translated by old.c, the only file that may match the text
- * of our own messages (test/lint.sh).
+ * counts as REASON_OTHER, so adding a code needs no upgrade rule. Old records
+ * get their codes from core/migration/reasons.c. Only that file and old.c may
+ * match the text of our own messages (test/lint.sh).
  */
 #ifndef CORE_MODEL_REASON_REASON_H
 #define CORE_MODEL_REASON_REASON_H
@@ -70,12 +70,11 @@ struct why {
 /* Returns the name that records store; NULL for REASON_NONE. */
 const char *reason_name(enum reason r);
 enum reason reason_named(const char *name);
-/* Returns whether a record with this code and text has the reason. */
-bool reason_is(const char *code, const char *text, enum reason r);
+/* Returns whether a record with this code has the reason. */
+bool reason_is(const char *code, enum reason r);
 /* Returns the reason of a failure with this code and text. */
 enum reason failure_reason(const char *code, const char *text);
-/* Returns the code to send with a failure's message. It is never NULL, which
- * would mean an older release. */
+/* Returns the code to send with a failure's message. It is never NULL. */
 const char *reason_code(enum reason r);
 /* Sets the reason of e, and returns code: return err_because(e, REASON_X,
  * err_set(e, ...)). */

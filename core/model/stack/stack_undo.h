@@ -1,7 +1,8 @@
 /*
  * stack_undo.h - the record that undoes changes of a stack: the objects that
  * they changed or removed, as they were before, and the names of those that
- * they added. core/api/stack/rollback.c uses it. It is stored only by undo.c.
+ * they added. core/api/stack/rollback.c uses it. Only 0.3.0 stored it as an
+ * object: see core/migration/undo_notes.c.
  */
 #ifndef CORE_MODEL_STACK_STACK_UNDO_H
 #define CORE_MODEL_STACK_STACK_UNDO_H

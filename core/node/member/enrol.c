@@ -485,7 +485,7 @@ write_down(struct node *n, const struct node_object *o, struct err *e)
 	struct tx tx = { .wall_ns = n->now.wall_ns };
 
 	if (o->status.state == NODE_DOWN &&
-	    reason_is(o->status.reason, o->status.message, REASON_NODE_LEFT))
+	    reason_is(o->status.reason, REASON_NODE_LEFT))
 		return 0; /* reported before */
 	put_gone(n, o, &tx);
 	return change_propose_own(n, &tx, e);

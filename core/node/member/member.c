@@ -496,14 +496,15 @@ member_update_leadership(struct node *n)
 		     n->disk.applied == raft_commit(n->raft) &&
 		     claim_lets_lead(n);
 
-	if (ready && n->controllers == NULL) {
+	if (!ready)
+		migrate_reset(n);
+	if (ready && n->controllers == NULL && migrate_step(n)) {
 		n->controllers = controllers_new(n->state, &n->rand_state,
 						 n->node_id, n->now);
 		n->changes.dirty = n->roles.dirty = n->roles.replace_dirty =
 			true;
 		n->force.demote_others = was_forced(n);
 		n->changes.ca_next_ms = 0;
-
 		n->roles.take_overs = 0;
 		n->receipts.old = 0;
 		n->receipts.mark = n->disk.applied;

@@ -7,7 +7,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/node/node_impl.h"
 #include "core/protocol/volume/protection.h"
 #include "core/node/needs.h"

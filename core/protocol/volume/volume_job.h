@@ -86,6 +86,8 @@ struct volume_result {
 	bool disk_failed; /* CHANGE, PROBE: it was the disk */
 };
 
+#define SNAPSHOT_DAMAGED "its snapshot has lost files, or they were changed"
+#define VOLUME_PAUSE_BROKEN "a task started or stopped during the pause"
 #define VOLUME_PAUSE_TOO_SHORT                                                 \
 	"the changed files could not be read within a pause of %s%s: raise "   \
 	"the label " LABEL_MAX_PAUSE ", or see \"swarm pool --help\""

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "exec/copier/mirror/mirror_impl.h"
 #include "exec/copier/mirror/scrub.h"
 #include "exec/copier/mirror/series.h"
@@ -135,7 +135,8 @@ open_volume(struct sender *s)
 		return r;
 	if (flock(s->config->catalogs[i], LOCK_EX | LOCK_NB) < 0)
 		return err_because(s->e, REASON_STILL_BUSY,
-				   err_set(s->e, -EBUSY, MIRROR_STILL_BUSY));
+				   err_set(s->e, -EBUSY,
+					   "its last round has not ended yet"));
 	s->opened++;
 	s->is_first |= state.stamp == 0;
 	s->may_move[i] = state.may_move;

@@ -195,7 +195,7 @@ sentence(const struct service *s, const struct task_list *tasks,
 	struct update_failure f;
 	const char *what;
 
-	if (!update_failure_of(s, a, &f) ||
+	if (!update_failure_of(s, &f) ||
 	    !str_ends(why, str_or(s->update_status->message, "")))
 		return why;
 	what = s->update_status->state == UPDATE_PAUSED ? "the update is paused"

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "exec/copier/copier.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/manifest.h"

@@ -7,7 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/volume/protection.h"
 #include "exec/os/child.h"
 #include "exec/os/clock.h"

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
-#include "core/model/reason/old.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/volume/tracking.h"
 #include "core/protocol/volume/verbs.h"
 #include "exec/copier/mirror/mirror.h"
@@ -174,7 +174,8 @@ describe(struct round *w, const struct volume_order *o, int dir, struct err *e)
 	if (!tracking_may_sync(o, p.lineage, &w->had[o - w->o]))
 		return err_because(
 			e, REASON_STANDBY_IS_AHEAD,
-			err_set(e, -ESTALE, TRACKING_STANDBY_IS_AHEAD));
+			err_set(e, -ESTALE,
+				"the standby has writes that the home lacks"));
 	w->lineages[o - w->o] = p.lineage;
 	model_json_write(&volume_type,
 			 &(struct volume){ p.description.created_at, "local",

@@ -371,6 +371,13 @@ is_hopeless(const char *err)
 	return false;
 }
 
+static bool
+has_options(const struct backup_options *o)
+{
+	return o->takes_over || o->accepts || o->repairs || o->salvages ||
+	       !str_empty(o->path);
+}
+
 static const char *
 repeat_failed(struct world *w)
 {
@@ -385,7 +392,7 @@ repeat_failed(struct world *w)
 		};
 		const char *why;
 
-		if ((s->failures == 0 && !backup_has_options(&r.options)) ||
+		if ((s->failures == 0 && !has_options(&r.options)) ||
 		    s->scheduled_at == 0 || s->is_lost ||
 		    (s->of.kind != BACKUP_OF_STATE &&
 		     is_hopeless(str_or(s->err, ""))))

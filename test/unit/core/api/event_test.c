@@ -1,6 +1,7 @@
 /* event_test.c - the changes of the cluster that are reported as events, and
  * the filters that select them. */
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 #include "test/unit/core/api/world.h"
 
 static const char *
@@ -234,6 +235,7 @@ T(a_task_that_a_user_restarted_says_so)
 	put_web_task(&w, "t1", 1, TASK_SHUTDOWN, TASK_SHUTDOWN);
 	t = object_clone(state_get(w.state, OBJECT_TASK, "t1"));
 	t->status.message = TASK_RESTARTED;
+	t->status.reason = reason_name(REASON_RESTARTED);
 	tx_put(&tx, t, TX_ANY);
 	world_apply(&w, &tx);
 	tx_fini(&tx);

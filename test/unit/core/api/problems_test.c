@@ -7,6 +7,7 @@
 #include "core/manager/node_grace.h"
 #include "core/manager/spec_change.h"
 #include "core/protocol/stack.h"
+#include "core/model/reason/reason.h"
 #include "test/unit/core/manager/cluster.h"
 #include "core/manager/update/revision.h"
 
@@ -91,6 +92,8 @@ set_state(struct cluster_test *c, const char *id, int state)
 
 	n->status.state = state;
 	n->status.message = state == NODE_DOWN ? NODE_GRACE_SILENT : NULL;
+	n->status.reason =
+		state == NODE_DOWN ? reason_name(REASON_NODE_SILENT) : NULL;
 	n->down_since = state == NODE_DOWN ? c->now.wall_ns : 0;
 	ct_node_put(c, n);
 }

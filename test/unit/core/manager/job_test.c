@@ -2,6 +2,7 @@
 #include "core/base/id.h"
 #include "core/manager/job.h"
 #include "core/manager/spec_change.h"
+#include "core/model/reason/reason.h"
 #include "test/unit/core/manager/cluster.h"
 #include "core/manager/node_grace.h"
 
@@ -163,6 +164,7 @@ lose_node(struct cluster_test *c, struct service *job)
 	n = ct_node(c, id);
 	n->status.state = NODE_DOWN;
 	n->status.message = NODE_GRACE_SILENT;
+	n->status.reason = reason_name(REASON_NODE_SILENT);
 	n->down_since = c->now.wall_ns;
 	ct_node_put(c, n);
 	ct_wait_ms(c, 3600000);

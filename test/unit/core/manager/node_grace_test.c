@@ -4,6 +4,7 @@
  * volumes.
  */
 #include "core/manager/node_grace.h"
+#include "core/model/reason/reason.h"
 #include "test/unit/core/manager/cluster.h"
 
 #define SECOND UINT64_C(1000)
@@ -15,6 +16,7 @@ fall_silent(struct cluster_test *c, const char *id)
 
 	n->status.state = NODE_DOWN;
 	n->status.message = NODE_GRACE_SILENT;
+	n->status.reason = reason_name(REASON_NODE_SILENT);
 	n->down_since = c->now.wall_ns;
 	ct_node_put(c, n);
 }

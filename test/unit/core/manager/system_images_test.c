@@ -74,11 +74,8 @@ T(a_wrong_clock_does_not_lengthen_the_pause)
 T(a_cluster_keeps_the_default_with_which_its_proxies_began)
 {
 	struct cluster *c = object_new(OBJECT_CLUSTER);
-	struct proxy_shared shared = { 0 };
 
 	EQ_STR(proxy_image_of(c), "haproxy:3.0");
-	c->proxy = &shared; /* of 0.3.0, which noted no image */
-	EQ_STR(proxy_image_of(c), "haproxy:3.0-alpine");
 	system_image_edit(c, SYSTEM_IMAGE_PROXY)->image = PROXY_IMAGE_MUSL;
 	system_images_reset(c);
 	EQ_STR(proxy_image_of(c), "haproxy:3.0-alpine");

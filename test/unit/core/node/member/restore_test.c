@@ -11,9 +11,8 @@
 static const char *saved;
 static char restore_body[100];
 
-/* Host 0 is a cluster with a service, and has a backup. */
 static void
-back_up(size_t host_count)
+take_backup(void)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	owned(buf_fini) struct buf content = { 0 };
@@ -21,12 +20,6 @@ back_up(size_t host_count)
 	struct backup_data d = { 0 };
 	struct err e;
 
-	hosts_description.engine.version = "0.3.0";
-	hosts_begin(host_count);
-	init(0);
-	EQ(ask(0, OP_SERVICE_CREATE, NULL, WEB, NULL)->status, 201);
-	EQ(ask(0, OP_BACKUP_KEY_SET, NULL, KEY, NULL)->status, 200);
-	pass(1000);
 	saved = buf_cstr(&ask(0, OP_BACKUP_CREATE, NULL, NULL, NULL)->body);
 	EQ(model_json_read(&backup_data_type, saved, strlen(saved), &a, &d, &e),
 	   0);
@@ -34,6 +27,19 @@ back_up(size_t host_count)
 	backup_digest(&content, digest);
 	snprintf(restore_body, sizeof(restore_body), "{\"Restore\":\"%s\"}",
 		 digest);
+}
+
+/* Host 0 is a cluster with a service, and has a backup. */
+static void
+back_up(size_t host_count)
+{
+	hosts_description.engine.version = release_name(RELEASE_THIS);
+	hosts_begin(host_count);
+	init(0);
+	EQ(ask(0, OP_SERVICE_CREATE, NULL, WEB, NULL)->status, 201);
+	EQ(ask(0, OP_BACKUP_KEY_SET, NULL, KEY, NULL)->status, 200);
+	pass(1000);
+	take_backup();
 }
 
 static int
@@ -51,6 +57,28 @@ static size_t
 tasks_at(size_t i)
 {
 	return state_count(node_state(hosts[i].node), OBJECT_TASK);
+}
+
+T(a_restored_cluster_is_migrated_while_it_is_on_hold)
+{
+	struct tx tx = { 0 };
+	struct cluster *old;
+	struct err e;
+
+	back_up(2);
+	old = object_clone(cluster_at(0));
+	old->prefers_ingress = false;
+	tx_put(&tx, old, TX_ANY);
+	EQ(change_propose_own(hosts[0].node, &tx, &e), 0);
+	EQ(ask(0, OP_SERVICE_REMOVE, "web", NULL, NULL)->status, 200);
+	OK(!cluster_at(0)->prefers_ingress);
+	take_backup();
+	down(0);
+	EQ(restore_on(1), 200);
+	OK(hold_is_on(node_state(hosts[1].node)));
+	EQ_STR(kvs_get(&cluster_at(1)->spec.labels, "swarm.proxy-source"),
+	       "host");
+	hosts_end();
 }
 
 T(the_hold_outlasts_restarts_and_leaders)
