@@ -54,6 +54,8 @@ plant message_macro 'reads a message' core/base/mem.c \
 	'#define WAITS "it waits"\nbool x = strstr(str_or(t, ""), WAITS);\n'
 plant message_field 'reads a message' core/base/mem.c \
 	'bool x = str_eq(t->status.err, "gone");\n'
+plant query 'write the query with' net/cli/x.c \
+	'/* x.c - x. */\nconst char *x = "/nodes?usage=true";\n'
 plant mode_test 'add a row' core/base/mem.c \
 	'bool x = kvs_get(labels, STACK_MEANING_LABEL) != NULL;\n'
 plant level_test 'add a row' core/base/mem.c 'bool x = protect_is_on(labels);\n'

@@ -236,6 +236,10 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 		grep -vE '^core/(backup/|model/(backup_policy|stack/(behavior|protect|settings))\.|protocol/volume/protection\.)') /dev/null
 } | sed 's/^/lint: add a row to core\/model\/stack\/behavior.c: /' | grep . && bad=1
 
+# The client writes queries only from struct params (core/protocol/params.h).
+grep -nE '"([^" ]*[?&][A-Za-z_%-]+=|[^" ]+[?&]")' $(echo "$sources" | grep '^net/cli/') /dev/null |
+	sed 's/^/lint: write the query with cli_path(): /' | grep . && bad=1
+
 # Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
 # compared with words, nor an error with a constant, except in the readers of
 # old records and of what other programs write.
