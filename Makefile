@@ -346,7 +346,7 @@ SIM_WRAP = raft_new raft_propose raft_msg_next raft_send_held raft_on_vote \
 	plug_is_done plug_drains agent_has_ended agent_supplied \
 	agent_contents node_images_used image_gc_elsewhere kept_is_due
 SIM_WRAP += state_apply gate_lets_prepare gate_lets_start agent_uses_volume \
-	node_volume_is_needed stay_is_spread homes_view_end volume_next_epoch \
+	node_volume_is_needed stay_is_spread homes_view_end volume_move_home \
 	volume_leave_home cargo_find volume_report_copy impact_allows \
 	cargo_of_move drain_displaces node_grace_holds_job node_grace_is_endless
 SIM_WRAP += writers_missing_lease agent_writers lease_take_packet standbys_look
@@ -380,7 +380,9 @@ SEARCH_SECONDS = 300
 sim-new: $(B)/test/sim/sim
 	test/sim/run $< --search $(SEARCH_SECONDS)
 sim-planted: $(B)/test/sim/sim
-	$< planted
+	test/sim/run $< --planted
+sim-planted-seeds: $(B)/test/sim/sim
+	test/sim/run $< --record
 sim-transitions: SEEDS = 100
 sim-transitions: $(B)/test/sim/sim
 	$< transitions $(SEEDS)
@@ -593,5 +595,5 @@ test-reproducible:
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-platforms test-apps test-all deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
-	install package docs sim-coverage sim-transitions
+	install package docs sim-coverage sim-transitions sim-planted-seeds
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

@@ -41,7 +41,8 @@ on_answer(struct world *w, void *ctx, uint64_t arg, const struct answer *a)
 	if (a->status != 200 || is_plugged(h, pid) == connects)
 		return;
 	world_fail(w,
-		   "%s says that process %lld is %s the network, and it is %s",
+		   "attachment: %s says that process %lld is %s the network, "
+		   "and it is %s",
 		   h->name, (long long)pid, connects ? "on" : "off",
 		   connects ? "not" : "on it");
 }

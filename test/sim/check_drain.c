@@ -191,6 +191,7 @@ check_stop(struct host *h, const struct container *c)
 				   : connects(&w->hosts[i], &on.ip,
 					      (uint32_t)n->vni)))
 			world_fail(w,
-				   "%s stops %s, and %s still connects to it",
+				   "connection drain: %s stops %s, and %s "
+				   "still connects to it",
 				   h->name, c->task_id, w->hosts[i].name);
 }

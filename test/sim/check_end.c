@@ -162,7 +162,8 @@ service_rest(const struct world *w, const struct state *st,
 	for (size_t i = 0; i < span.count; i++)
 		c.done += is_done(st, &span, span.v[i]);
 	snprintf(why, size,
-		 "service %s: %d tasks and %d containers run, %d are done, %d "
+		 "replicas: service %s: %d tasks and %d containers run, %d are "
+		 "done, %d "
 		 "wait and say why, want %d; its update is %d",
 		 s->spec.name, (int)c.up, (int)c.containers, (int)c.done,
 		 (int)c.waiting, (int)c.want, u != NULL ? u->state : 0);

@@ -84,7 +84,8 @@ check_items(const struct host *h, const struct state *st, char *why,
 		look_at_network(&l, PROXY_NETWORK);
 	look_at_tasks(&l, o->head.id);
 	snprintf(why, size,
-		 "%s is on %d networks, has %d items of them, is to have %d; "
+		 "network view: %s is on %d networks, has %d items of them, is "
+		 "to have %d; "
 		 "not there or not so: %s",
 		 h->name, (int)o->attachments.count,
 		 (int)n->network.view->by_key.count, (int)l.count, l.missing);

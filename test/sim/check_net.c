@@ -19,12 +19,15 @@ check_owners(struct host *h, const struct state *s)
 	ledger_load(&l);
 	for (size_t i = 0; i < l.count; i++)
 		if (l.v[i]->numbers.twice_count > 0)
-			world_fail(
-				h->w, "address %x of network %s has two owners",
-				l.v[i]->numbers.twice[0], l.v[i]->network_id);
+			world_fail(h->w,
+				   "one owner: address %x of network %s has "
+				   "two owners",
+				   l.v[i]->numbers.twice[0],
+				   l.v[i]->network_id);
 	for (int i = 0; i < PORT_PROTOCOLS; i++)
 		if (l.ports[i].twice_count > 0)
-			world_fail(h->w, "two services publish port %d",
+			world_fail(h->w,
+				   "one owner: two services publish port %d",
 				   (int)l.ports[i].twice[0]);
 	ledger_fini(&l);
 }

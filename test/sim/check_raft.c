@@ -237,7 +237,8 @@ check_quorum(struct host *h, uint64_t index, uint64_t term)
 	if (!is_on_quorum(h->w, m, index, term) &&
 	    (before->count == 0 || !is_on_quorum(h->w, before, index, term)))
 		world_fail(h->w,
-			   "%s calls %" PRIu64 " committed, and no quorum has "
+			   "quorum: %s calls %" PRIu64
+			   " committed, and no quorum has "
 			   "it on the disk",
 			   h->name, index);
 }
@@ -289,7 +290,7 @@ check_commit(struct host *h)
 	if (commit > v->commit && e != NULL && v->role == RAFT_LEADER &&
 	    v->term == raft_term(h->node->raft) && e->term != v->term)
 		world_fail(h->w,
-			   "%s leads in term %" PRIu64
+			   "own term: %s leads in term %" PRIu64
 			   " and commits an entry of term %" PRIu64,
 			   h->name, v->term, e->term);
 	v->commit = commit;
@@ -358,7 +359,8 @@ check_applied(struct host *h, bool in_any_case)
 		s->tables = sum;
 	else if (s->tables != sum)
 		world_fail(h->w,
-			   "%s has other tables than another member after "
+			   "same state: %s has other tables than another "
+			   "member after "
 			   "entry %" PRIu64,
 			   h->name, applied);
 }
@@ -438,13 +440,15 @@ check_changes(struct host *h)
 		    at->term != raft_term(r) && commit > 2 &&
 		    raft_members(r)->count > 1)
 			world_fail(h->w,
-				   "%s changes the members before an entry of "
+				   "member changes: %s changes the members "
+				   "before an entry of "
 				   "its term is committed",
 				   h->name);
 	}
 	if (open > 1 && raft_members(r)->count > 1)
-		world_fail(h->w, "%s has %d open changes of members", h->name,
-			   open);
+		world_fail(h->w,
+			   "member changes: %s has %d open changes of members",
+			   h->name, open);
 }
 
 /* ---- messages ----------------------------------------------------------- */
@@ -463,11 +467,13 @@ raft_view_sent(struct host *h, const struct raft_msg *m)
 	if (m->type == RAFT_VOTED && m->ok && !m->pre) {
 		if (hard->term != m->term || hard->vote != m->to)
 			world_fail(w,
-				   "%s says that it votes in term %" PRIu64
+				   "durable vote: %s says that it votes in "
+				   "term %" PRIu64
 				   ", and its disk does not know",
 				   h->name, m->term);
 		if (x != NULL && x->vote_term == m->term && x->vote != m->to)
-			world_fail(w, "%s votes twice in term %" PRIu64,
+			world_fail(w,
+				   "one vote: %s votes twice in term %" PRIu64,
 				   h->name, m->term);
 		if (x != NULL) {
 			x->vote_term = m->term;
@@ -476,10 +482,11 @@ raft_view_sent(struct host *h, const struct raft_msg *m)
 	}
 	if (m->type == RAFT_APPENDED && m->ok &&
 	    max_u64(disk_last(&h->disk), h->disk.applied) < m->match)
-		world_fail(w,
-			   "%s says that it has all up to %" PRIu64
-			   " on its disk, and it ends at %" PRIu64,
-			   h->name, m->match, disk_last(&h->disk));
+		world_fail(
+			w,
+			"durable append: %s says that it has all up to %" PRIu64
+			" on its disk, and it ends at %" PRIu64,
+			h->name, m->match, disk_last(&h->disk));
 }
 
 /* ---- reads -------------------------------------------------------------- */
@@ -544,7 +551,8 @@ raft_view_confirmed(struct host *h, uint64_t seq)
 	    (v->members.count == 0 ||
 	     !quorum_heard_since(h, &v->members, asked)))
 		world_fail(h->w,
-			   "%s answers a read, and has not heard a quorum "
+			   "confirmed read: %s answers a read, and has not "
+			   "heard a quorum "
 			   "since it was asked",
 			   h->name);
 }

@@ -174,11 +174,14 @@ void
 kernel_check_start(struct host *h, const struct container *c)
 {
 	if (c->plugs && !has(&h->kernel, FACT_RESOLVER, c))
-		world_fail(h->w, "%s starts %s without a DNS resolver", h->name,
-			   c->task_id);
+		world_fail(
+			h->w,
+			"networks first: %s starts %s without a DNS resolver",
+			h->name, c->task_id);
 	if (c->plugs && c->networks && !has(&h->kernel, FACT_TASK, c))
-		world_fail(h->w, "%s starts %s without an interface", h->name,
-			   c->task_id);
+		world_fail(h->w,
+			   "networks first: %s starts %s without an interface",
+			   h->name, c->task_id);
 	for (int i = 0; c->networks && i < h->w->host_count; i++)
 		for (size_t k = 0; k < h->w->hosts[i].container_count; k++)
 			check_twice(h, c, &h->w->hosts[i].containers[k]);

@@ -26,121 +26,6 @@ enum bug planted_bug;
 static struct world *world;
 static struct host *host; /* the host whose node is being stepped */
 
-static const char *const names[BUGS] = {
-	[BUG_NONE] = "none",
-	[BUG_VOTE_SAID] = "a vote is said before it is on the disk",
-	[BUG_VOTES_TWICE] = "two votes in one term",
-	[BUG_OLD_TERM] = "an entry of an older term is counted",
-	[BUG_SELF_ACK] = "a leader counts itself before its disk has it",
-	[BUG_EARLY_ACK] = "one write that is done counts for those after it",
-	[BUG_TWO_CHANGES] = "a change of members while another is open",
-	[BUG_SNAPSHOT_ROWS] = "a snapshot is stored without its rows",
-	[BUG_READ] = "a leader answers without asking whether it leads",
-	[BUG_ORDER] = "a container is begun before it is remembered",
-	[BUG_ADDRESS] = "an address is given twice",
-	[BUG_ITEM] = "a node's view misses an item of a network",
-	[BUG_PLUG] = "a container is started before its networks are there",
-	[BUG_DRAIN] = "a task is stopped while nodes connect to it",
-	[BUG_DETACH] = "a process is said to be off its network too early",
-	[BUG_PULL] = "a pull fails, and no task hears of it",
-	[BUG_TIDY] = "the secret of a running task is removed",
-	[BUG_SPARE] = "the image of a running task is removed",
-	[BUG_KEPT] = "a container that the managers do not know is deleted",
-	[BUG_LAST_COPY] = "all nodes rely on each other's copy of an image",
-	/* The check that finds one of these must begin with the same words. */
-	[BUG_ANY_TOKEN] = "clones: the latest daemon gets the session",
-	[BUG_CLONE_LEADS] = "clones: an only manager leads wherever it is",
-	[BUG_NO_STANDBY] = "image first: the old task is stopped at once",
-	[BUG_NEW_TURNS] = "cost: each update begins with all of its turns",
-	[BUG_HEALS_BADLY] = "healing: an ended task gets the new version",
-	[BUG_PREVIOUS] = "rollback: it goes to the previous spec",
-	[BUG_LOST_NETWORK] = "networks: those of the fallback are deleted",
-	[BUG_ANY_VERSION] = "depends_on: a task of any version will do",
-	[BUG_OLD_PIN] = "same image: a forced update keeps the pin",
-	[BUG_IMPATIENT] = "upgrade: any symptom rolls back, for good",
-	[BUG_DOWNGRADES] = "database: a rollback downgrades it, for good",
-	[BUG_OLD_COPY] = "rule 1: a node mounts whatever copy it has",
-	[BUG_SEAL] = "rule 1: a copy is sealed or renamed under its task",
-	[BUG_EMPTY] = "rule 2: any task goes on without its lost host",
-	[BUG_FAILOVER] = "rule 3: a former copy stands in for a lost host",
-	[BUG_EPOCH] = "rule 4: a move keeps the epoch",
-	[BUG_LOSER] = "rule 5: a copy that has lost is deleted",
-	[BUG_APART] = "rule 6: the volumes of a task move one by one",
-	[BUG_INCOMPLETE] = "rule 6: a move does not wait for its last round",
-	[BUG_NODE_RM] = "rule 7: any node can be removed",
-	[BUG_PRUNE] = "rule 7: any volume without a container is pruned",
-	[BUG_NEW_HOSTNAME] = "identity: each task gets a new host name",
-	[BUG_NEW_VOLUME] = "identity: protection keeps no anonymous volume",
-	[BUG_TWO_WRITERS] = "one writer: a task does not wait for the old one",
-	[BUG_STOP_FIRST] = "drain: all tasks of the node are stopped at once",
-	[BUG_MOVE_PHASE] = "transition: a move commits while its tasks run",
-	[BUG_JOB_TWICE] = "job: a task of a silent node is replaced",
-	[BUG_NO_LEASE] = "two hosts: a task starts without a lease",
-	[BUG_NO_WAIT] = "two hosts: a takeover does not wait for the promise",
-	[BUG_UNARMED] = "two hosts: a standby without a guard takes over",
-	[BUG_ANY_AGE] = "max-loss: a standby of any age takes over",
-	[BUG_NO_TAIL] =
-		"max-loss: the writes during the last lease are not told",
-	[BUG_DEAD_DISK] = "outage: a host with a dead disk is not lost",
-	[BUG_NO_LAST_SYNC] = "last sync: a shutdown sends none",
-	[BUG_NO_PAUSE] = "rule 6: a standby is made without a pause",
-	[BUG_LEADER_ONLY] = "outage: a lease is renewed only under a leader",
-	[BUG_NO_EXTENSION] = "outage: a shim does not extend a short lease",
-	[BUG_ANY_RECEIPT] = "two hosts: a shim extends without a receipt",
-	[BUG_NO_EXCUSE] = "calm: a busy host counts as dead",
-	[BUG_SPREAD] = "rows: the volumes of a stack start on several hosts",
-	[BUG_REVERTED] = "lineage: a task starts on a reverted copy",
-	[BUG_SYNC_BACK] = "overwritten: a standby takes any sync",
-	[BUG_UNCOUNTED] = "silence: writes do not advance the lineage",
-	[BUG_OLD_STANDBY] = "silence: a standby of any age is no problem",
-	[BUG_DUE_TWICE] = "schedule: a due time is not taken with its run",
-	[BUG_NO_STOP] = "good backup: restic reads before the tasks stop",
-	[BUG_HALF_RESTORED] = "good backup: a failed restore is put to use",
-	[BUG_BACKUP_PHASE] = "transition: a backup omits its snapshot",
-	[BUG_ANY_PLACE] = "good backup: any directory counts as the target",
-	[BUG_ANY_CLAIM] = "one cluster: another cluster's claim is ignored",
-	[BUG_NO_RECOVERY] = "recovery: no volume counts as lost",
-	[BUG_NO_INQUIRY] =
-		"outdated: the lineage of the latest backup is not read",
-	[BUG_SETTINGS_GO] = "lapse: an update drops the settings that it omits",
-	[BUG_NEVER_OLD] = "lapse: no backup is ever too old",
-	[BUG_SLEEPS] = "waking: features miss the changes of tasks",
-	[BUG_NARROW_STEP] = "waking: a report brings no volume into focus",
-	[BUG_NARROW_ORDERS] = "waking: the orders miss what a report concerns",
-	[BUG_NO_RENEWAL] = "certificates: none is renewed before it expires",
-	[BUG_NO_RETRY] = "certificates: a failed order is not repeated",
-	[BUG_NO_BACKOFF] = "limits: a refused order is repeated at once",
-	[BUG_EAGER_ORDER] = "limits: a question about renewal is an order",
-	[BUG_NO_RELEASE] = "addresses: a former holder keeps it",
-	[BUG_NO_PROBE] = "one host: silence is enough to take over",
-	[BUG_NO_FINDER] = "unlisted: missing replicas are no problem",
-	[BUG_FALSE_ALARM] = "all well: a drained host counts as down",
-	[BUG_SENT_ONCE] = "notified: a failed message is not repeated",
-	[BUG_NO_END] = "notified: a new leader forgets the open problems",
-	[BUG_LATE_ORDER] = "majority: it is checked only when a turn begins",
-	[BUG_NO_TRIAL] =
-		"installs: a program is installed as soon as it answers",
-	[BUG_HOST_STEP] = "transition: an upgrade omits its trial",
-	[BUG_BOOT_UNSEEN] =
-		"one boot: a host does not notice that it has booted",
-	[BUG_DATA_ALONE] = "specs: a return leaves them as they are",
-	[BUG_SPECS_ALONE] = "files: a return leaves them as they are",
-	[BUG_FILL_PHASE] = "transition: a fill omits its copy",
-	[BUG_POINT_PHASE] = "transition: a deleted point is taken again",
-	[BUG_EARLY_CARRY] = "rule 3: a folder is carried while tasks write",
-	[BUG_ANY_POINT_GOES] = "kept: retention deletes a user's point",
-	[BUG_UNDONE] = "undone: a restore forgets the rollback",
-	[BUG_DRILL_PHASE] =
-		"transition: a restore test checks before its start",
-	[BUG_HALF_DRILL] = "drill: a volume without a backup is left out",
-};
-
-const char *
-planted_name(enum bug b)
-{
-	return names[b];
-}
-
 void
 planted_world(struct world *w)
 {
@@ -278,9 +163,19 @@ void __wrap_raft_on_vote(struct raft *r, const struct raft_msg *m);
 void
 __wrap_raft_on_vote(struct raft *r, const struct raft_msg *m)
 {
+	const uint64_t vote = r->hard.vote;
+
 	if (is_planted(BUG_VOTES_TWICE) && !m->pre && r->role == RAFT_FOLLOWER)
 		r->hard.vote = 0;
+	/* Pre-votes make rival candidates very rare, so provoke them. */
+	if (is_planted(BUG_VOTES_TWICE) && m->pre && r->role == RAFT_FOLLOWER &&
+	    !raft_hears_leader(r) && chance(world, 2))
+		r->election_due_ms = r->now_ms;
 	__real_raft_on_vote(r, m);
+	/* After a refusal, the vote must match the disk again. Otherwise the
+	 * member would hold back its answers forever. */
+	if (r->hard.vote == 0)
+		r->hard.vote = vote;
 }
 
 /* ---- bugs: commits ------------------------------------------------------ */

@@ -3,6 +3,9 @@
 #ifndef TEST_SIM_PLANTED_H
 #define TEST_SIM_PLANTED_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 struct host;
 struct world;
 
@@ -128,10 +131,18 @@ enum bug {
 	type __wrap_##name(__VA_ARGS__);                                       \
 	type __wrap_##name(__VA_ARGS__)
 extern enum bug planted_bug;
-const char *planted_name(enum bug b);
 /* the simulation whose nodes are stepped from now on */
 void planted_world(struct world *w);
 void planted_host(struct host *h);
 struct host *planted_stepped(void);
+
+/* Runs a seed. Returns why it has failed, or NULL. */
+const char *sim_failure(uint64_t seed, bool trace);
+/* Prints the name of each bug. */
+void bugs_list(void);
+/* Plants a bug, and returns whether it violates its invariant with this seed.
+ * If not, or if seed is 0, it searches for another seed, unless trace is set.
+ */
+bool bugs_catch(const char *name, uint64_t seed, bool trace);
 
 #endif

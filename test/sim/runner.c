@@ -131,7 +131,8 @@ check_remembered(struct host *h, const struct runner_order *o)
 		return;
 	if (disk_row(&h->disk, TABLE_WORKER, o->task_id) == NULL)
 		world_fail(h->w,
-			   "order %d for %s came before its row was on the "
+			   "durable order: order %d for %s came before its row "
+			   "was on the "
 			   "disk",
 			   o->verb, o->task_id);
 }

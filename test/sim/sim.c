@@ -4,19 +4,16 @@
  * requested. One in a hundred runs twice: the same seed must give the same
  * history.
  *
- * sim planted [PREFIX]: simulates clusters with each of the bugs in planted.c
- * whose name begins so, until it is found.
+ * sim planted [BUG SEED [trace]]: plants a bug of bugs/, which must violate
+ * its invariant with SEED, or else with another seed. Without BUG, lists them.
  *
  * sim transitions COUNT: simulates COUNT clusters of each family with jobs on
  * data or rollouts, and lists the declared transitions that none has reached.
  */
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
@@ -28,7 +25,6 @@
 #define FORMING_S 60
 #define CALM_S 240
 #define LOOK_MS 250
-#define PLANTED_SEEDS 1000
 #define IDLE_S 20
 #define WAKEUPS_MAX 60 /* per second, for a node in an idle cluster */
 
@@ -352,16 +348,6 @@ struct sums {
 	uint64_t passed, failed;
 };
 
-/* A bug that was planted for a certain rule has to be found by that rule. */
-static bool
-is_expected(const char *reason)
-{
-	const char *bug = planted_name(planted_bug);
-
-	return planted_bug < BUG_ANY_TOKEN ||
-	       strncmp(reason, bug, strcspn(bug, ":")) == 0;
-}
-
 static uint64_t
 run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 {
@@ -370,7 +356,6 @@ run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 	current = &w;
 	begin(&w, seed, trace);
 	live(&w);
-	w.failed &= is_expected(w.reason);
 	*ret_fine = !w.failed;
 	if (w.failed)
 		check_dump(&w);
@@ -386,6 +371,19 @@ run(uint64_t seed, bool trace, struct sums *sum, bool *ret_fine)
 	sim_end(&w);
 	current = NULL;
 	return w.hash;
+}
+
+const char *
+sim_failure(uint64_t seed, bool trace)
+{
+	static struct world w;
+
+	current = &w;
+	begin(&w, seed, trace);
+	live(&w);
+	sim_end(&w);
+	current = NULL;
+	return w.failed ? w.reason : NULL;
 }
 
 static bool
@@ -454,81 +452,25 @@ run_transitions(uint64_t count)
 	return sum.failed != 0;
 }
 
-/* ---- planted bugs ------------------------------------------------------- */
-
-/* Runs in a child process, since a failed check() in core/ counts as found,
- * too. */
-static bool
-find_bug(enum bug b)
-{
-	int status = 0;
-	pid_t child;
-
-	fflush(NULL);
-	child = fork();
-	if (child == 0) {
-		struct sums unused = { 0 };
-		uint64_t base = b < BUG_ANY_TOKEN     ? 0
-				: b < BUG_NO_STANDBY  ? CLONE_SEEDS
-				: b < BUG_IMPATIENT   ? DEPLOY_SEEDS
-				: b < BUG_OLD_COPY    ? RECORD_SEEDS
-				: b < BUG_NO_LEASE    ? DATA_SEEDS
-				: b < BUG_REVERTED    ? STANDBY_SEEDS
-				: b < BUG_DUE_TWICE   ? SNAPSHOT_SEEDS
-				: b < BUG_NO_STOP     ? SCHEDULE_SEEDS
-				: b < BUG_NO_RENEWAL  ? MIXED_SEEDS
-				: b < BUG_LATE_ORDER  ? EDGE_SEEDS
-				: b < BUG_DATA_ALONE  ? ROLLOUT_SEEDS
-				: b < BUG_UNDONE      ? POINT_SEEDS
-				: b < BUG_EARLY_CARRY ? DRILL_SEEDS
-						      : CARRY_SEEDS;
-		bool fine = true;
-
-		planted_bug = b;
-		printf("planted: %s: ", planted_name(b));
-		fflush(stdout);
-		dup2(STDOUT_FILENO, STDERR_FILENO);
-		for (uint64_t seed = 1; fine && seed <= PLANTED_SEEDS; seed++)
-			(void)run(base + seed, false, &unused, &fine);
-		_exit(fine ? 0 : 1);
-	}
-	check(child > 0 && waitpid(child, &status, 0) == child);
-	if (WIFEXITED(status) ? WEXITSTATUS(status) != 0
-			      : WTERMSIG(status) == SIGABRT)
-		return true;
-	puts(WIFEXITED(status) ? "not found" : "the simulator crashed");
-	return false;
-}
-
-static int
-run_planted(const char *prefix)
-{
-	int found = 0, tried = 0;
-
-	for (int b = BUG_NONE + 1; b < BUGS; b++) {
-		if (!str_starts(planted_name((enum bug)b), prefix))
-			continue;
-		found += find_bug((enum bug)b);
-		tried++;
-	}
-	printf("%d passed, %d failed\n", found, tried - found);
-	return found != tried;
-}
-
 int
 main(int argc, char **argv)
 {
 	uint64_t seed = 1, count = 100;
 
-	if (argc >= 2 && argc <= 3 && strcmp(argv[1], "planted") == 0)
-		return run_planted(argc == 3 ? argv[2] : "");
+	if (argc == 2 && strcmp(argv[1], "planted") == 0) {
+		bugs_list();
+		return 0;
+	}
+	if ((argc == 4 || argc == 5) && strcmp(argv[1], "planted") == 0 &&
+	    str_to_u64(argv[3], &seed))
+		return !bugs_catch(argv[2], seed, argc == 5);
 	if (argc == 3 && strcmp(argv[1], "transitions") == 0 &&
 	    str_to_u64(argv[2], &count))
 		return run_transitions(count);
 	if ((argc > 1 && !str_to_u64(argv[1], &seed)) ||
 	    (argc > 2 && !str_to_u64(argv[2], &count)) || argc > 4) {
 		fprintf(stderr, "usage: sim [SEED [COUNT [trace]]]\n"
-				"       sim planted [PREFIX]\n"
+				"       sim planted [BUG SEED [trace]]\n"
 				"       sim transitions COUNT\n");
 		return 2;
 	}

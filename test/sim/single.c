@@ -78,7 +78,8 @@ single_check_order(struct host *h, struct container *c,
 	if (o->verb == RUNNER_REMOVE && !o->keep_files && c->precious &&
 	    strstr(buf_cstr(&h->w->removals), c->task_id) == NULL)
 		world_fail(h->w,
-			   "%s deletes the files of %s, and nobody has asked",
+			   "kept files: %s deletes the files of %s, and nobody "
+			   "has asked",
 			   h->name, c->task_id);
 }
 

@@ -156,7 +156,9 @@ collect_loaded(struct host *h, const struct spare_rule *rule)
 	for (int i = 0; i < h->w->host_count; i++)
 		if (h->w->hosts[i].has_loaded)
 			return;
-	world_fail(h->w, "%s removes the last copy of a loaded image", h->name);
+	world_fail(h->w,
+		   "last image: %s removes the last copy of a loaded image",
+		   h->name);
 }
 
 static void
@@ -191,7 +193,9 @@ collect(struct host *h, const struct supply_order *o)
 		for (size_t k = 0; k < h->container_count; k++)
 			if (h->containers[k].image == image &&
 			    is_live(h, &h->containers[k]))
-				world_fail(h->w, "%s removes %s, which %s uses",
+				world_fail(h->w,
+					   "image in use: %s removes %s, which "
+					   "%s uses",
 					   h->name, v[i].id,
 					   h->containers[k].task_id);
 	}
@@ -258,8 +262,9 @@ tidy(struct host *h, const struct supply_order *o)
 
 		if (c->content[0] != '\0' && is_live(h, c) &&
 		    !strings_has(&o->used, c->content))
-			world_fail(h->w, "%s removes the secret of %s", h->name,
-				   c->task_id);
+			world_fail(h->w,
+				   "secret in use: %s removes the secret of %s",
+				   h->name, c->task_id);
 	}
 	for (size_t i = 0; i < CONTENTS_MAX; i++)
 		if (!strings_has(&o->used, h->contents[i]))

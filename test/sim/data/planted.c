@@ -97,10 +97,15 @@ WRAP(void, homes_view_end, struct homes_view *v, struct tx *tx)
 	__real_homes_view_end(v, tx);
 }
 
-WRAP(uint64_t, volume_next_epoch, const struct volume_object *v)
+/* The original checks that it raises the epoch, so the bug comes after it. */
+WRAP(void, volume_move_home, struct volume_object *v,
+     const struct volume_move *m, const char *hostname)
 {
-	return planted_bug == BUG_EPOCH ? v->epoch
-					: __real_volume_next_epoch(v);
+	const uint64_t before = v->epoch;
+
+	__real_volume_move_home(v, m, hostname);
+	if (planted_bug == BUG_EPOCH)
+		v->epoch = v->was_epoch = before;
 }
 
 WRAP(struct volume_copy *, volume_leave_home, struct volume_object *v,
