@@ -48,7 +48,6 @@ enum bug {
 	BUG_OLD_COPY,
 	BUG_SEAL,
 	BUG_EMPTY,
-	BUG_FAILOVER,
 	BUG_EPOCH,
 	BUG_LOSER,
 	BUG_APART,
@@ -62,6 +61,7 @@ enum bug {
 	BUG_MOVE_PHASE,
 	BUG_JOB_TWICE,
 	/* in clusters with standbys */
+	BUG_FAILOVER,
 	BUG_NO_LEASE,
 	BUG_NO_WAIT,
 	BUG_UNARMED,

@@ -80,19 +80,32 @@ use_former(struct homes_view *v, const struct volume_object *o)
 	to->was_epoch = former.epoch;
 }
 
+/* Otherwise the copy that a move leaves is deleted before a host is lost. */
+static void
+keep_former(struct homes_view *v, const struct volume_object *o)
+{
+	struct volume_object *to = homes_edit(v, o);
+
+	to->copies.v[0].superseded = to->copies.v[0].expired = false;
+}
+
 WRAP(void, homes_view_end, struct homes_view *v, struct tx *tx)
 {
 	struct volumes all = { 0 };
 
-	if (planted_bug == BUG_FAILOVER && tx != NULL)
+	/* A controller's step has no tx here: it adds to the plan's edits. */
+	if (planted_bug == BUG_FAILOVER && (tx != NULL || v->edits != &v->own))
 		all = homes_all(v);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct node_object *home =
 			homes_node(v, all.v[i]->node_id);
 
-		if (home != NULL && home->status.state == NODE_DOWN &&
-		    all.v[i]->copies.count > 0)
+		if (home == NULL || all.v[i]->copies.count == 0)
+			continue;
+		if (home->status.state == NODE_DOWN)
 			use_former(v, all.v[i]);
+		else if (all.v[i]->copies.v[0].superseded)
+			keep_former(v, all.v[i]);
 	}
 	__real_homes_view_end(v, tx);
 }
