@@ -6,12 +6,15 @@ the release (see released/build) and set FREEZE=1 for the test."""
 import contextlib
 import fcntl
 import filecmp
+import io
 import json
 import os
 import pathlib
 import platform
 import shutil
+import tarfile
 
+import registry
 import releases
 from cluster import Cluster, Host, run
 from node import PATIENCE, REPO, Skipped, check
@@ -54,6 +57,17 @@ def exclusive(archive):
     with open(archive, "rb") as f:
         fcntl.flock(f, fcntl.LOCK_EX)
         yield
+
+
+def tiny_layer(c):
+    """Returns a layer with /tiny and /page. It has no busybox, so its digest stays valid."""
+    layer = io.BytesIO()
+    run("gcc", "-Os", "-s", "-static", "-nostdlib", "-fno-stack-protector", "-o", c.dir + "/tiny",
+        REPO + "/test/host/released/stores/tiny.c")
+    with tarfile.open(fileobj=layer, mode="w") as tar:
+        tar.add(c.dir + "/tiny", "tiny")
+        registry.add(tar, "page", b"the page")
+    return layer.getvalue()
 
 
 def busyboxes(c):

@@ -2,6 +2,7 @@
 import os
 import re
 
+import archives
 import data
 import frozen
 import net
@@ -163,24 +164,31 @@ def test_with_a_step_back():
     upgrade((1, NOW, 1), (3, NOW, 0), (1, LAST, 1), (0, NOW, 0), (2, NOW, 1), (1, NOW, 1))
 
 
+def load_layer(c, layer):
+    path = os.path.join(c.dir, "tiny.tar")
+    archives.write(path, archives.old_save([([data.IMAGE], [layer])]))
+    c.hosts[0].swarm("image", "load", "-i", path)
+
+
 def loaded_image(c):
-    data.load(c)
+    layer = frozen.tiny_layer(c)
+    load_layer(c, layer)
+    return layer.hex()
 
 
 @long
 @real_timeouts
 def test_an_image_that_the_first_release_loaded():
-    with frozen.cluster("0.1.0", loaded_image, workers=1) as (c, _):
+    with frozen.cluster("0.1.0", loaded_image, workers=1) as (c, layer):
         m = c.hosts[0]
         m.create("--name", "a", "--constraint", "node.role==worker",
-                 "--stop-signal", "KILL", data.IMAGE, "sleep", "1000",
-                 wait=False)
+                 "--stop-signal", "KILL", "--entrypoint", "/tiny", data.IMAGE, wait=False)
         wait_for("the task names the cause", lambda: "loaded by swarm 0.1.0" in
                  m.swarm("service", "ps", "--no-trunc", "a"))
         saved = os.path.join(c.dir, "saved.tar")
         check_in("load the image again",
                  m.swarm("image", "save", "-o", saved, data.IMAGE, ok=False))
-        data.load(c)
+        load_layer(c, bytes.fromhex(layer))
         m.wait_running("a")
         m.swarm("image", "save", "-o", saved, data.IMAGE)
 

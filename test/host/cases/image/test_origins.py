@@ -1,9 +1,7 @@
 """An image survives the loss of one host and of all hosts, whatever its origin."""
-import io
 import os
 import shutil
 import subprocess
-import tarfile
 import time
 
 import archives
@@ -11,9 +9,9 @@ import backups
 import frozen
 import registry
 import routes
-from cluster import Cluster, run
+from cluster import Cluster
 from data import says
-from node import REPO, SWARM, Node, check, check_exit, check_in, long, real_timeouts, wait_for
+from node import SWARM, Node, check, check_exit, check_in, long, real_timeouts, wait_for
 from test_compose import storage_env, write
 from test_share import reachable
 
@@ -147,14 +145,8 @@ def tiny_project(c):
 
 
 def uploaded_image(c):
-    """The image has no busybox, so that its digest is the same on every machine."""
-    m, layer = c.hosts[0], io.BytesIO()
-    run("gcc", "-Os", "-s", "-static", "-nostdlib", "-fno-stack-protector", "-o", c.dir + "/tiny",
-        REPO + "/test/host/released/stores/tiny.c")
-    with tarfile.open(fileobj=layer, mode="w") as tar:
-        tar.add(c.dir + "/tiny", "tiny")
-        registry.add(tar, "page", b"the page")
-    m.swarm("image", "load", stdin=archives.new_save(["localhost/loaded:1"], [layer.getvalue()]))
+    m = c.hosts[0]
+    m.swarm("image", "load", stdin=archives.new_save(["localhost/loaded:1"], [frozen.tiny_layer(c)]))
     compose(m, tiny_project(c), "up", "-d", program=m.program)
     image = image_of(m, "loaded")
     check(image.partition("@")[2] not in ("", id_of(m, "localhost/loaded:1")), image)
