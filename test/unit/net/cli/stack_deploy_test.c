@@ -238,11 +238,13 @@ static const struct {
 	  "shop_web: service update failed: too bad\n" },
 	{ "an update was paused by a task",
 	  STACK_CREATE,
-	  "[" SERVICE("web",
-		      "},\"UpdateStatus\":{\"State\":\"paused\",\"Message\":"
-		      "\"update " FAILURE
-		      "tweb: task: non-zero exit (3)\"}") "," SERVICE("db",
-								      "}") "]",
+	  "[" SERVICE(
+		  "web",
+		  "},\"UpdateStatus\":{\"State\":\"paused\",\"Message\":"
+		  "\"update " FAILURE
+		  "tweb: task: non-zero exit (3)\",\"FailedTask\":\"tweb\","
+		  "\"Failure\":\"task: non-zero exit (3)\"}") "," SERVICE("db",
+									  "}") "]",
 	  { "[" WEB_RUNS "]", "[" WEB_RUNS "]" },
 	  1,
 	  "",
@@ -254,7 +256,9 @@ static const struct {
 		      "},\"UpdateStatus\":{\"State\":\"rollback_completed\","
 		      "\"Message\":\"update " FAILURE
 		      "0123456789abcdef: No such "
-		      "image: a\"}") "," SERVICE("db", "}") "]",
+		      "image: a\",\"FailedTask\":\"0123456789abcdef\","
+		      "\"Failure\":\"No such image: a\"}") "," SERVICE("db",
+								       "}") "]",
 	  { "[" WEB_RUNS "]", "[" WEB_RUNS "]" },
 	  1,
 	  "",
