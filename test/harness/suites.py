@@ -83,7 +83,7 @@ GATE = [
     Stage("runners", f"{SEALED} test/run-test.py",
           only_after=r"^(etc/(sealed|demo)\.sh|test/([^/]*$|harness/|bench/run|host/(run|node\.py|disk\.py)$))"),
     Units("unit", run_units(GCC), (UNITS,)),
-    Stage("sim", f"{MAKE} sim SEEDS=400", (), IDLE, GCC, counts="seeds", reads=SIM),
+    Stage("sim", f"{MAKE} sim SEEDS=150", (), IDLE, GCC, counts="seeds", reads=SIM),
     Hosts("host", "./swarm", HOST, select=is_in_gate),
     Stage("tidy", "test/tidy", (), IDLE, GCC, counts="checks", programs=("clang-tidy", "cppcheck"),
           for_change="."),
@@ -98,6 +98,7 @@ GATE = [
 LONG_TESTS = [
     Units("unit-long", run_units(GCC), (UNITS,), QUIET, variables=LONG, variant="long:",
           mentions=SCALED),
+    Stage("sim-long", f"{MAKE} sim SEEDS=400", (), IDLE, GCC, counts="seeds", reads=SIM),
     Stage("sim-planted", f"{MAKE} sim-planted", (), IDLE, GCC, reads=SIM),
     Hosts("host-long", "./swarm", HOST, variables=LONG, unknown_share=0.2, more_builds=TOO_OLD,
           select=is_in_long),
