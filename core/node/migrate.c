@@ -29,30 +29,37 @@ on_done(struct node *n, void *ctx, int result, const char *why)
 	n->changes.migration.pending = NULL;
 }
 
-static void
+/* Returns false if the log cannot take an entry at the moment, for example
+ * during a transfer of the leadership, which may still fail. */
+static bool
 propose(struct node *n, const struct migration *m, struct tx *tx)
 {
 	struct proposal *p = proposal_new(PROPOSAL_CALL);
 	struct err e;
+	int r;
 
 	p->done = on_done;
 	tx->wall_ns = n->now.wall_ns;
 	n->changes.migration.pending = m;
-	if (change_propose(n, tx, p, &e) == 0) {
+	r = change_propose(n, tx, p, &e);
+	if (r == 0) {
 		journal_say(n, false, "migrating the %s", m->name);
-		return;
+		return true;
 	}
 	proposal_free(n, p);
-	skip(n, e.msg);
+	if (r == -EFBIG)
+		skip(n, e.msg);
 	n->changes.migration.pending = NULL;
+	return r == -EFBIG;
 }
 
 bool
 migrate_step(struct node *n)
 {
 	struct migration_progress *progress = &n->changes.migration;
+	bool has_room = true;
 
-	while (progress->pending == NULL) {
+	while (has_room && progress->pending == NULL) {
 		struct tx tx = { 0 };
 		const struct migration *m =
 			migration_next(n->state, &progress->at, &tx);
@@ -61,7 +68,7 @@ migrate_step(struct node *n)
 			progress->at = 0;
 			return true;
 		}
-		propose(n, m, &tx);
+		has_room = propose(n, m, &tx);
 		tx_fini(&tx);
 	}
 	return false;

@@ -69,6 +69,26 @@ T(requests_wait_until_all_migrations_are_applied)
 	hosts_end();
 }
 
+T(a_transfer_of_the_leadership_skips_no_migration)
+{
+	struct node *n;
+	struct cluster *c;
+	struct tx tx = { 0 };
+	struct err e;
+
+	begin();
+	n = hosts[0].node;
+	c = object_clone(cluster_at(0));
+	c->prefers_ingress = false;
+	tx_put(&tx, c, TX_ANY);
+	EQ(change_propose_own(n, &tx, &e), 0);
+	pass(500);
+	EQ(raft_transfer(n->raft, 0), 0);
+	OK(!migrate_step(n));
+	OK(!migrate_step(n));
+	hosts_end();
+}
+
 T(a_refused_migration_does_not_block_the_leader)
 {
 	const struct stack_entry *first;
