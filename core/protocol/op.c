@@ -502,7 +502,7 @@ static const struct op_row rows[] = {
 
 	[OP_VOLUME_LIST] = { ROUTES("GET /volumes"),
 		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS),
-		PARAMS(P(filters)) },
+		PARAMS(P(filters), P(node)) },
 	[OP_VOLUME_INSPECT] = {
 		ROUTES("GET /volumes/{id}", "GET /swarm/volumes/{id}"),
 		ROW(VOLUMES, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE) },
@@ -528,7 +528,8 @@ static const struct op_row rows[] = {
 	[OP_FOLDER_COMPARE] = { ROUTES("POST /swarm/folders/compare"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON, ABOUT(NODE) },
 	[OP_VOLUME_CREATE] = { ROUTES("POST /volumes/create"),
-		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON },
+		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS), JSON,
+		PARAMS(P(node)) },
 	[OP_VOLUME_PRUNE] = { ROUTES("POST /volumes/prune"),
 		ROW(VOLUMES, ASKED, HOST, NEVER, WORKS),
 		PARAMS(P(filters), P(purge)) },

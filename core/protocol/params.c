@@ -85,7 +85,7 @@ params_separator(const char *name)
 static bool
 read_flag(const char *text)
 {
-	static const char *const no[] = { "0", "no", "false", "none" };
+	static const char *const no[] = { "", "0", "no", "false", "none" };
 
 	for (size_t i = 0; i < ARRAY_LEN(no); i++)
 		if (str_cmp_nocase(text, no[i]) == 0)
@@ -137,6 +137,7 @@ read_value(const struct param *p, const char *text, struct arena *a, void *to)
 		*(bool *)to = read_flag(text);
 		return NULL;
 	case PARAM_TRISTATE:
+	case PARAM_SWITCH:
 		*(int *)to = read_flag(text) ? YES : NO;
 		return NULL;
 	case PARAM_STRICT:
@@ -190,6 +191,7 @@ write_value(const struct param *p, const void *from, struct arena *a)
 	case PARAM_DRY:
 		return *(const bool *)from ? "true" : NULL;
 	case PARAM_TRISTATE:
+	case PARAM_SWITCH:
 		return tristates[*(const int *)from];
 	case PARAM_TEXT:
 		return arena_strdup(a,
@@ -255,7 +257,7 @@ decode_one(enum op op, const struct kv *given, struct arena *a,
 			continue;
 		if (p->kind == PARAM_PREFIX)
 			*array_push((struct kvs *)member_of(to, p), a) = *given;
-		else if (!str_empty(given->value))
+		else if (!str_empty(given->value) || p->kind == PARAM_SWITCH)
 			wanted = read_value(p, given->value, a,
 					    member_of(to, p));
 	}

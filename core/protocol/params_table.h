@@ -11,6 +11,7 @@
 enum param_kind {
 	PARAM_FLAG, /* as in Docker: true unless it is 0, no, false or none */
 	PARAM_TRISTATE, /* the same, but absent differs from false */
+	PARAM_SWITCH,	/* a tristate that is false if it is empty */
 	/* Only the words of Go's strconv.ParseBool(), so that a typing error
 	 * never decides whether a token is rotated. */
 	PARAM_STRICT,
@@ -25,6 +26,7 @@ enum param_kind {
 
 #define TYPE_FLAG bool
 #define TYPE_TRISTATE int
+#define TYPE_SWITCH int
 #define TYPE_STRICT bool
 #define TYPE_DRY bool
 #define TYPE_TEXT const char *
@@ -164,7 +166,7 @@ static const struct param {
 	ROW(FLAG, err, "stderr"),
 	ROW(FLAG, in, "stdin"),
 	ROW(FLAG, out, "stdout"),
-	ROW(TRISTATE, stream, "stream"),
+	ROW(SWITCH, stream, "stream"),
 	ROW(FLAG, strict, "strict"),
 	ROW(FLAG, summary, "summary"),
 	ROW(FLAG, system, "system"),

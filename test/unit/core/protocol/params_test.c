@@ -171,11 +171,12 @@ static void
 check_round_trip(const struct param *p, enum op op)
 {
 	static const char *const samples[] = {
-		[PARAM_FLAG] = "true",	 [PARAM_TRISTATE] = "false",
-		[PARAM_STRICT] = "true", [PARAM_DRY] = "true",
-		[PARAM_TEXT] = "a b",	 [PARAM_NUMBER] = "0",
-		[PARAM_SIGNED] = "-1",	 [PARAM_LIST] = "a,b",
-		[PARAM_LINES] = "a,\nb", [PARAM_PREFIX] = "x",
+		[PARAM_FLAG] = "true",	  [PARAM_TRISTATE] = "false",
+		[PARAM_SWITCH] = "false", [PARAM_STRICT] = "true",
+		[PARAM_DRY] = "true",	  [PARAM_TEXT] = "a b",
+		[PARAM_NUMBER] = "0",	  [PARAM_SIGNED] = "-1",
+		[PARAM_LIST] = "a,b",	  [PARAM_LINES] = "a,\nb",
+		[PARAM_PREFIX] = "x",
 	};
 	struct arena first = { 0 };
 	struct kv given = { arena_strdup(&first, p->name),
@@ -236,6 +237,14 @@ T(a_flag_is_true_unless_it_says_no)
 		   .params.rotate_worker_token);
 	OK(!routed("POST /swarm/update", "rotateWorkerToken=F")
 		    .params.rotate_worker_token);
+	arena_fini(&arena);
+}
+
+T(an_empty_value_is_absent_except_where_docker_reads_it_as_false)
+{
+	EQ(routed("POST /stacks/x/deploy", "snapshot=").params.snapshot, UNSET);
+	EQ(routed("GET /containers/x/stats", "stream=").params.stream, NO);
+	EQ(routed("GET /containers/x/stats", "").params.stream, UNSET);
 	arena_fini(&arena);
 }
 
