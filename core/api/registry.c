@@ -174,7 +174,6 @@ control_registry_add(struct control *c)
 		put(c, &change);
 }
 
-/* A request of its own, because an older leader would skip its fields. */
 void
 control_registry_trust(struct control *c)
 {

@@ -93,8 +93,7 @@ struct feature {
 	 * controllers.has_new_orders. */
 	const struct type *orders;
 	uint64_t orders_follow;
-	bool orders_rest;	  /* while a restored cluster is on hold */
-	enum swarm_release since; /* earlier nodes get no orders or reports */
+	bool orders_rest; /* while a restored cluster is on hold */
 
 	/* Each of these lists ends with a row of zeros. */
 	const struct control_handler *handlers;

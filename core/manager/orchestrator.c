@@ -24,7 +24,6 @@
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
 #include "core/protocol/volume/unnamed.h"
-#include "core/protocol/volume/unnamed.h"
 
 /* The stopped tasks of a deleted service can be seen for so long. "docker stack
  * rm --detach=false" counts how often it has seen any, and never ends if they

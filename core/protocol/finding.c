@@ -3,7 +3,6 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
-#include "core/model/reason/old.h"
 
 /* clang-format off */
 #define THIS struct finding
@@ -22,12 +21,12 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_NO_IPVS] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no IPVS: nftables is used for load "
 		"balancing instead",
-		FINDING_NEEDS_NOTHING ". To use IPVS, load its module "
+		"Nothing needs to be done. To use IPVS, load its module "
 		"(modprobe ip_vs) and restart the daemon" },
 	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no ESP ({2}): it cannot take part in "
 		"encrypted networks",
-		FINDING_NEEDS_NOTHING " unless you use such a network. If you "
+		"Nothing needs to be done unless you use such a network. If you "
 				      "do, load the modules xfrm_user and "
 				      "esp4" },
 	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",

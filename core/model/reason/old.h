@@ -24,7 +24,6 @@ bool old_status_needs_code(const struct task_status *s);
 void old_status_add_code(struct task_status *s, struct arena *a);
 
 /* These texts are matched below, so they must not change. */
-#define FINDING_NEEDS_NOTHING "Nothing needs to be done"
 #define JOIN_WARNING "warning: joined, but "
 #define VOLUME_IN_USE "volume is in use - ["
 
@@ -33,7 +32,6 @@ void old_status_add_code(struct task_status *s, struct arena *a);
 #define HEALTH_SILENT "its check prints nothing, and fails with status "
 
 enum phrase {
-	/* In the answers of older managers. */
 	/* For display. */
 	PHRASE_HEALTH_SILENT,
 	PHRASE_JOIN_WARNING,

@@ -90,7 +90,6 @@ pass_on(struct node *n, struct gone_body news)
 			container_of(it, struct peer_link, managers);
 
 		if (l->raft_id != 0 && l->forces < news.forces &&
-
 		    !str_eq(l->peer.node_id, news.manager->node_id))
 			peers_send(n, l,
 				   &(struct message){ .kind = MESSAGE_RAFT_GONE,

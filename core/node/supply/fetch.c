@@ -1,7 +1,7 @@
 /*
  * fetch.c - gets the content of a secret or config for a task of this
  * node from the leader, and answers such requests as the leader. They travel
- * as MESSAGE_ATTACH, which managers of earlier releases relay.
+ * as MESSAGE_ATTACH, which any manager relays.
  *
  * A long content is asked for in pieces, each with the offset of its first
  * byte: so no answer delays other messages for long, and the next leader can

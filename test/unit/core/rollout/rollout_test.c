@@ -444,7 +444,7 @@ T(new_features_wait_for_the_finish)
 {
 	struct state *s = state_new(0);
 	struct rollout *r = object_new(OBJECT_ROLLOUT);
-	
+
 	r->head.id = "u";
 	r->head.made = r->head.version.index = 1;
 	r->kind = ROLLOUT_UPGRADE;
