@@ -315,19 +315,19 @@ params_encode(const struct kvs *query, const struct params *from,
 }
 
 void
-params_copy(const struct params *from, struct arena *a, struct params *ret)
+params_copy(const struct params *p, struct arena *a, struct params *ret)
 {
-	struct params all = *from;
+	struct params all = *p;
 
-	params_each (p) {
-		void *member = member_of(&all, p);
+	params_each (row) {
+		void *member = member_of(&all, row);
 
-		if (p->kind == PARAM_TEXT)
+		if (row->kind == PARAM_TEXT)
 			*(const char **)member =
 				arena_strdup(a, *(const char **)member);
-		else if (separator_of(p) != NULL)
+		else if (separator_of(row) != NULL)
 			*(struct strings *)member = strings_copy(member, a);
-		else if (p->kind == PARAM_PREFIX)
+		else if (row->kind == PARAM_PREFIX)
 			*(struct kvs *)member = kvs_copy(member, a);
 	}
 	*ret = all;

@@ -307,8 +307,8 @@ images_of(const struct container_uses *c, struct arena *a)
 void
 api_disk_usage(struct daemon *d, const struct request *r)
 {
-	const struct strings words =
-		r->api_minor < 42 ? (struct strings){ 0 } : r->params.types;
+	const struct strings all = { 0 };
+	const struct strings words = r->api_minor < 42 ? all : r->params.types;
 	struct usage *u = mem_new(sizeof(*u));
 	struct strings images;
 
