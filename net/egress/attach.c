@@ -98,7 +98,8 @@ let_hairpin(struct nl *nl, const char *name, const char *bridge, struct err *e)
 	return code < 0 ? code : link_change(nl, &belongs, e);
 }
 
-/* An existing device is left over from an interrupted attempt. */
+/* An existing device is left over from an interrupted attempt or an earlier
+ * run. The kernel may delete it with its namespace at any moment. */
 static int
 add_veth(struct nl *nl, const struct veth *v, struct err *e)
 {
@@ -107,7 +108,7 @@ add_veth(struct nl *nl, const struct veth *v, struct err *e)
 	if (code != -EEXIST)
 		return code;
 	code = link_delete(nl, v->near.name, e);
-	return code < 0 ? code : link_add_veth(nl, v, e);
+	return code < 0 && code != -ENODEV ? code : link_add_veth(nl, v, e);
 }
 
 /* Attaches to the bridge, or to the first annex with a free port. */

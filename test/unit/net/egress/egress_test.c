@@ -192,6 +192,18 @@ T(a_second_attempt_to_attach_replaces_the_first)
 	end();
 }
 
+/* Here the name in the namespace is taken, so the second attempt fails too. */
+T(an_attempt_is_repeated_if_the_old_device_is_already_gone)
+{
+	struct err e;
+
+	begin();
+	EQ(egress_attach(BRIDGE, "zzzzzzzzzzzzzzzzzzzzzzzzz", w.one.path,
+			 "eth0", "172.20.0.4/20", "172.20.0.1", &e),
+	   -EEXIST);
+	end();
+}
+
 T(a_removed_network_is_restored_with_the_same_subnet)
 {
 	const struct host_port web =
