@@ -35,7 +35,7 @@ def index(manifests):
                        "manifests": manifests}).encode()
 
 
-class Cut(Exception):
+class Cut(ConnectionError):
     """The connection ends here."""
 
 

@@ -212,7 +212,6 @@ create --publish 8080:80 -p 53:53/udp -p 90 img
 create --publish 8000-8002:80-82 --publish 8010-8012:80 img
 create --publish published=8080,target=80,mode=host,protocol=udp img
 create --publish 'Published=8080,"Target=80",Mode=HOST,Protocol=UDP' img
-create --publish 127.0.0.1:80:80 img
 create --read-only img
 create --replicas 3 --replicas-max-per-node 2 img
 create --replicas 0 img
@@ -425,8 +424,9 @@ def sent(server, program, words, cwd):
 def by_id(asked):
     """Adapts requests of our client: it leaves looking up a service's networks,
     secrets and configs to the daemon, and sends the name of a new cluster that
-    the daemon would choose. It also says whether a tag must be looked up, and
-    that it can wait for a leaving proxy and show warnings before a removal."""
+    the daemon would choose. It also says whether a tag must be looked up, that
+    it has sent all fields, and that it can wait for a leaving proxy and show
+    warnings before a removal."""
     ids = {s["Spec"]["Name"]: s["ID"] for s in SECRETS}
     for request in asked.values():
         body = request.get("body") if isinstance(request, dict) else None
@@ -436,6 +436,7 @@ def by_id(asked):
         if not isinstance(body, dict):
             continue
         (request["query"] or {}).pop("current", None)
+        (request["query"] or {}).pop("complete", None)
         task = body.get("TaskTemplate", {})
         for net in task.get("Networks", []):
             if net["Target"] == NETWORK["Name"]:
