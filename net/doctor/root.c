@@ -20,22 +20,39 @@
 /* Relative paths, because a comma or colon in the directory's own path would
  * end an option. */
 #define LAYERS "lowerdir=l,upperdir=u,workdir=w"
+#define MOUNTS_MAX 5
+
+/* If overlayfs cannot create its work directory, it mounts read-only, and hides
+ * the cause. Creating the directory here shows the cause. If that succeeds, a
+ * full disk may have had room again, so the mount is repeated. */
+static const char *
+mount_layers(void)
+{
+	for (int tries = 1;; tries++) {
+		if (mount("overlay", "m", "overlay", 0, LAYERS) < 0)
+			return "mount";
+		if (access("m", W_OK) == 0 || tries == MOUNTS_MAX)
+			return NULL;
+		if (mkdir("w/work", 0700) < 0 && errno != EEXIST)
+			return "make a directory";
+		if (umount2("m", 0) < 0)
+			return "unmount";
+	}
+}
 
 /* Returns what failed, or NULL. */
 static const char *
 try_layers(void)
 {
 	static const char *const dirs[] = { "l", "l/d", "u", "w", "m" };
+	const char *failed;
 
 	for (size_t i = 0; i < ARRAY_LEN(dirs); i++)
 		if (mkdir(dirs[i], 0700) < 0)
 			return "make a directory";
-	if (mount("overlay", "m", "overlay", 0, LAYERS) < 0)
-		return "mount";
-	/* If overlayfs cannot create this directory, it mounts read-only, and
-	 * hides the cause. */
-	if (mkdir("w/work", 0700) < 0 && errno != EEXIST)
-		return "make a directory";
+	failed = mount_layers();
+	if (failed != NULL)
+		return failed;
 	if (rmdir("m/d") < 0)
 		return "hide a directory of the layer below";
 	if (mkdir("m/d", 0700) < 0)
