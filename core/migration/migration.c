@@ -46,25 +46,6 @@ migrate_proxy_image(const struct state *s, const void *object, struct tx *tx)
 	system_image_edit(to, SYSTEM_IMAGE_PROXY)->tried = PROXY_IMAGE_MUSL;
 }
 
-/* In a cluster created before 0.7.0, the proxies connect from the host's
- * address by default. Applications may trust that address, so it becomes an
- * explicit setting. */
-static void
-migrate_proxy_source(const struct state *s, const void *object, struct tx *tx)
-{
-	const struct cluster *c = object;
-	struct cluster *to;
-
-	(void)s;
-	if (c->prefers_ingress)
-		return;
-	to = migration_edit(c, tx);
-	to->prefers_ingress = true;
-	if (str_empty(kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE)))
-		to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
-					   LABEL_PROXY_SOURCE, "host");
-}
-
 /* Add new rows at the end: each row may rely on those before it. */
 static const struct migration migrations[] = {
 	{ "start times of tasks", OBJECT_TASK, migrate_running_at },
@@ -79,7 +60,6 @@ static const struct migration migrations[] = {
 	  migrate_record_reason },
 	{ "undo notes of stacks", OBJECT_STACK, migrate_undo_notes },
 	{ "proxy image", OBJECT_CLUSTER, migrate_proxy_image },
-	{ "proxy source", OBJECT_CLUSTER, migrate_proxy_source },
 };
 
 struct tx_size {

@@ -682,7 +682,7 @@ struct cluster {
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
-	/* False only until migrate_proxy_source() has run. 0.7.0 reads it. */
+	/* It was created by 0.7.0 or later; see proxy_uses_ingress(). */
 	bool prefers_ingress;
 	struct public_dns *public_dns; /* proxy/public_dns.h; or NULL */
 	struct route_maintenances maintenances;

@@ -101,7 +101,7 @@
 	ROW(LABEL_PROXY_SOURCE, "proxy-source", WORD, NULL, \
 	    "Address from which the proxies call tasks: one in the " \
 	    "\"ingress\" network, or that of their \"host\" (default " \
-	    "ingress)", \
+	    "ingress; host in a cluster created before 0.7.0)", \
 	    .words = "ingress or host"), \
 	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
 	    "Comma-separated subnets of load balancers that are trusted to " \

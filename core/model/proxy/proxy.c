@@ -158,7 +158,10 @@ proxy_image_of(const struct cluster *c)
 bool
 proxy_uses_ingress(const struct cluster *c)
 {
-	return !str_eq(kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE), "host");
+	const char *source = kvs_get(&c->spec.labels, LABEL_PROXY_SOURCE);
+
+	return str_empty(source) ? c->prefers_ingress
+				 : str_eq(source, "ingress");
 }
 
 struct strings

@@ -62,9 +62,7 @@ for f in expected/network-*.json; do
 	same "$name" "$(jq -S . "$f")" network "${name#network-}"
 done
 same 'the node' "$(jq -S . expected/node.json)" node
-# A migration makes the old default of the proxies' source address explicit.
-same 'the cluster and its tokens' \
-	"$(jq -S '.Spec.Labels["swarm.proxy-source"] = "host"' expected/swarm.json)" cluster
+same 'the cluster and its tokens' "$(jq -S . expected/swarm.json)" cluster
 same 'the images' "$(cat expected/images.txt)" images
 soon 'the volume has a line for each start' 2 starts
 same 'rollback' web swarm service rollback --detach web

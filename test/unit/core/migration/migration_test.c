@@ -286,10 +286,8 @@ T(an_old_cluster_keeps_the_source_address_of_its_proxies)
 				kvs_with(&c->spec.labels, object_arena(c),
 					 LABEL_PROXY_SOURCE, rows[i].setting);
 		put(&w, c);
-		EQ(migrate(&w), 1);
+		EQ(migrate(&w), 0);
 		got = state_cluster(w.state);
-		EQ_STR(kvs_get(&got->spec.labels, LABEL_PROXY_SOURCE),
-		       rows[i].want);
 		EQ(proxy_uses_ingress(got), str_eq(rows[i].want, "ingress"));
 		world_close(&w);
 	}

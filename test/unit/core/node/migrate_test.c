@@ -1,7 +1,6 @@
 /* migrate_test.c - a new leader applies the migrations before anything else. */
 #include "core/history/history.h"
 #include "core/migration/migration.h"
-#include "core/model/proxy/proxy.h"
 #include "test/unit/core/node/asks.h"
 
 #define WEB                                                                    \
@@ -29,19 +28,14 @@ add_notes(struct tx *tx, int number, const char *stack)
 	tx_put(tx, u, TX_ABSENT);
 }
 
-/* Stores tx with a cluster that needs the last migration, and stops the
- * leader. */
 static void
 store_and_stop_leader(struct tx *tx)
 {
-	struct cluster *c = object_clone(cluster_at(0));
 	struct err e;
 
-	c->prefers_ingress = false;
-	tx_put(tx, c, TX_ANY);
 	EQ(change_propose_own(hosts[0].node, tx, &e), 0);
 	pass(500);
-	OK(!cluster_at(1)->prefers_ingress);
+	OK(state_count(node_state(hosts[1].node), OBJECT_STACK) > 0);
 	down(0);
 }
 
@@ -50,11 +44,13 @@ T(requests_wait_until_all_migrations_are_applied)
 	const struct service *web;
 	struct tx tx = { 0 };
 	struct answer *a;
+	uint64_t stored_at;
 
 	begin();
 	for (int i = 0; i < 2 * MIGRATION_OPS_MAX + 1; i++)
 		add_notes(&tx, i, NULL);
 	store_and_stop_leader(&tx);
+	stored_at = hosts[1].node->disk.applied + 1; /* the new term */
 	a = ask(1, OP_SERVICE_CREATE, NULL, WEB, NULL);
 	pass(10000);
 	EQ(a->status, 201);
@@ -63,8 +59,8 @@ T(requests_wait_until_all_migrations_are_applied)
 
 		web = state_named(s, OBJECT_SERVICE, "web");
 		EQ(state_count(s, OBJECT_STACK), 0);
-		OK(!proxy_uses_ingress(cluster_at(i)));
-		OK(cluster_at(i)->head.version.index < web->head.made);
+		/* The notes took three log entries. */
+		OK(web->head.made > stored_at + 3);
 	}
 	hosts_end();
 }
@@ -72,15 +68,12 @@ T(requests_wait_until_all_migrations_are_applied)
 T(a_transfer_of_the_leadership_skips_no_migration)
 {
 	struct node *n;
-	struct cluster *c;
 	struct tx tx = { 0 };
 	struct err e;
 
 	begin();
 	n = hosts[0].node;
-	c = object_clone(cluster_at(0));
-	c->prefers_ingress = false;
-	tx_put(&tx, c, TX_ANY);
+	add_notes(&tx, 0, NULL);
 	EQ(change_propose_own(n, &tx, &e), 0);
 	pass(500);
 	EQ(raft_transfer(n->raft, 0), 0);
@@ -108,7 +101,7 @@ T(a_refused_migration_does_not_block_the_leader)
 	store_and_stop_leader(&tx);
 	pass(10000);
 	EQ(state_count(node_state(hosts[1].node), OBJECT_STACK), 1);
-	OK(cluster_at(1)->prefers_ingress);
+
 	EQ(ask(1, OP_SERVICE_REMOVE, "web", NULL, NULL)->status, 200);
 	hosts_end();
 }

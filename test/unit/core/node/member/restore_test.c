@@ -1,6 +1,7 @@
 /* restore_test.c - a cluster comes back from a backup, and is on hold. The
  * backups of these hosts are not sealed. */
 #include "core/api/state_backup.h"
+#include "core/model/stack/stack_undo.h"
 #include "test/unit/core/node/asks.h"
 
 #define KEY "{\"Key\":\"SWMREC-1-AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\"}"
@@ -62,22 +63,20 @@ tasks_at(size_t i)
 T(a_restored_cluster_is_migrated_while_it_is_on_hold)
 {
 	struct tx tx = { 0 };
-	struct cluster *old;
+	struct stack_undo *old = object_new(OBJECT_STACK);
 	struct err e;
 
 	back_up(2);
-	old = object_clone(cluster_at(0));
-	old->prefers_ingress = false;
+	old->head.id = old->name = "0000000000000000000000000";
 	tx_put(&tx, old, TX_ANY);
 	EQ(change_propose_own(hosts[0].node, &tx, &e), 0);
 	EQ(ask(0, OP_SERVICE_REMOVE, "web", NULL, NULL)->status, 200);
-	OK(!cluster_at(0)->prefers_ingress);
+	EQ(state_count(node_state(hosts[0].node), OBJECT_STACK), 1);
 	take_backup();
 	down(0);
 	EQ(restore_on(1), 200);
 	OK(hold_is_on(node_state(hosts[1].node)));
-	EQ_STR(kvs_get(&cluster_at(1)->spec.labels, "swarm.proxy-source"),
-	       "host");
+	EQ(state_count(node_state(hosts[1].node), OBJECT_STACK), 0);
 	hosts_end();
 }
 
