@@ -7,7 +7,7 @@
  * - An older node that joins later gets no such task, and is not made manager.
  * - An older binary refuses such a store or log (core/node/needs.h).
  *
- * What is new is declared in the tables: by SINCE() for a field, and by the
+ * Additions are declared in the tables: by SINCE() for a field, and by the
  * column "since" for an object type or an operation. The next release deletes
  * these marks. test/unit/core/node/releases_test.c finds missing ones.
  *

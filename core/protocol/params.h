@@ -13,7 +13,7 @@
 #include "core/protocol/op.h"
 
 struct params {
-	/* Who has asked, if a manager passes the request on to a node. */
+	/* The caller, if a manager passes the request on to a node. */
 	const char *caller_login, *caller_source;
 	struct opt_u64 caller_role;
 
