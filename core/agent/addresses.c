@@ -220,6 +220,7 @@ port_of(const struct local_task *lt, const struct port_config *c,
 		.address = lt->r.status.address,
 		.host_ip = c->host_ip,
 		.allow = c->allow,
+		.bypasses_firewall = c->allow.count > 0,
 	};
 }
 
@@ -329,6 +330,7 @@ port_of_mesh(const struct view_mesh *m, size_t at)
 		.address = m->leg,
 		.host_ip = p->host_ip,
 		.allow = p->allow,
+		.bypasses_firewall = p->allow.count > 0,
 	};
 }
 

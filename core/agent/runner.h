@@ -246,6 +246,9 @@ struct host_port {
 	const char *address; /* without prefix length */
 	const char *host_ip; /* these two: see core/model/port.h */
 	struct strings allow;
+	/* A public source reaches it even if the host's input rules would
+	 * refuse that source. */
+	bool bypasses_firewall;
 };
 
 #endif
