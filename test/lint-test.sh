@@ -48,6 +48,8 @@ if PATH=build/deps/actionlint/bin:$PATH command -v actionlint >/dev/null; then
 	plant workflow '"runs-on" section is missing' .github/workflows/x.yml \
 		'on: push\njobs:\n  x:\n    steps:\n      - run: make\n'
 fi
+plant remedy 'shell_word_show' core/base/mem.c \
+	'\nint x = f("run: swarm volume promote %s", name);\n'
 plant message_words 'reads a message' core/base/mem.c \
 	'bool x = str_starts(text,\n\t"waiting for");\n'
 plant message_macro 'reads a message' core/base/mem.c \

@@ -240,6 +240,8 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 grep -nE '"([^" ]*[?&][A-Za-z_%-]+=|[^" ]+[?&]")' $(echo "$sources" | grep '^net/cli/') /dev/null |
 	sed 's/^/lint: write the query with cli_path(): /' | grep . && bad=1
 
+"$here/test/lint-remedies.py" $(chosen $sources) || bad=1
+
 # Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
 # compared with words, nor an error with a constant, except in the readers of
 # old records and of what other programs write.

@@ -5,6 +5,7 @@
  * up that still runs.
  */
 #include "core/agent/agent_impl.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
@@ -99,7 +100,8 @@ wrong_copy(const struct agent *a, const struct hold *h,
 				     "disk, restore it, or continue with an "
 				     "empty volume by running \"swarm volume "
 				     "abandon %s --on %s\"",
-				     h->name, host, h->name, host),
+				     h->name, host,
+				     shell_word_show(arena, h->name), host),
 			true
 		};
 	return (struct wait){
@@ -107,7 +109,8 @@ wrong_copy(const struct agent *a, const struct hold *h,
 			     "volume %s on %s is not the copy that the service "
 			     "last used: to use it anyway, run \"swarm volume "
 			     "promote %s --on %s\"",
-			     h->name, host, h->name, host),
+			     h->name, host, shell_word_show(arena, h->name),
+			     host),
 		true
 	};
 }

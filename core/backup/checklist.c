@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/backup/backups.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 
 /* Only these back ends of restic name a host. */
@@ -73,10 +74,11 @@ is_missing_backups(const struct audit *au, struct unmet_item *ret)
 	}
 	ret->text = arena_printf(au->a, "%s no backup yet",
 				 checklist_subject(au, "volume", &unsaved));
-	ret->remedy = unsaved.count == 1
-			      ? arena_printf(au->a, "swarm volume backup %s",
-					     unsaved.v[0])
-			      : "swarm backup create --all";
+	ret->remedy =
+		unsaved.count == 1
+			? arena_printf(au->a, "swarm volume backup %s",
+				       shell_word_show(au->a, unsaved.v[0]))
+			: "swarm backup create --all";
 	return unsaved.count > 0;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "core/api/problems/finders.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/reason/reason.h"
@@ -22,7 +23,7 @@ remedy_of(const struct search *s, const struct backup_series *x)
 	if (x->of.kind != BACKUP_OF_VOLUME)
 		return arena_printf(s->a, "%sswarm backup create", first);
 	return arena_printf(s->a, "%sswarm volume backup %s", first,
-			    x->of.name);
+			    shell_word_show(s->a, x->of.name));
 }
 
 static bool
@@ -103,8 +104,8 @@ backup_with(const struct search *s, const struct backup_series *x,
 		return arena_printf(s->a, "swarm backup create %s", flag);
 	if (o == NULL || str_empty(o->node_id))
 		return NULL;
-	return arena_printf(s->a, "swarm volume backup %s %s --on %s", flag,
-			    o->name, o->hostname);
+	return arena_printf(s->a, "swarm volume backup %s --on %s %s",
+			    shell_word_show(s->a, o->name), o->hostname, flag);
 }
 
 /* A user who waits for the command sees it fail. */

@@ -5,6 +5,7 @@
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
 #include "core/base/json.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
@@ -112,7 +113,8 @@ warn_of_volume(struct job_request *w, const struct volume_object *o)
 			w->c->a,
 			"volume %s was skipped, because nothing uses it; to "
 			"back it up: swarm volume backup %s --on %s",
-			o->name, o->name, o->hostname);
+			o->name, shell_word_show(w->c->a, o->name),
+			o->hostname);
 }
 
 static void

@@ -1,6 +1,7 @@
 /* together.c - keeps restores from mixing the instants of volumes that are
  * backed up together (due_partners()). */
 #include "core/backup/backups_impl.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
 
@@ -56,7 +57,9 @@ mixes_recoveries(struct job_turn *t)
 			"%s: restore the older set with \"swarm volume restore "
 			"--together %s\", or mix them with --alone",
 			stay_word(x->name, t->a),
-			x->news.as_of < t->j->data_at ? x->name : t->o->name);
+			shell_word_show(t->a, x->news.as_of < t->j->data_at
+						      ? x->name
+						      : t->o->name));
 	}
 	return NULL;
 }

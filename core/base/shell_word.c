@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/buf.h"
+#include "core/base/printable.h"
 #include "core/base/str.h"
 
 const char *
@@ -20,10 +21,10 @@ shell_word_quote(struct arena *a, const char *text)
 }
 
 static bool
-is_plain(char c)
+is_plain(const char *c)
 {
-	return str_is_alnum(c) || (unsigned char)c >= 0x80 ||
-	       strchr("_@%+=:,./-", c) != NULL;
+	return str_is_alnum(*c) || strchr("_@%+=:,./-", *c) != NULL ||
+	       ((unsigned char)*c >= 0x80 && printable_control_len(c) == 0);
 }
 
 const char *
@@ -33,13 +34,30 @@ shell_word_show(struct arena *a, const char *name)
 	bool needs_quotes = false;
 
 	for (const char *c = name; *c != '\0'; c++)
-		needs_quotes |= !is_plain(*c);
+		needs_quotes |= !is_plain(c);
 	if (!needs_quotes)
 		return arena_strdup(a, name);
-	for (const char *c = shell_word_quote(a, name); *c != '\0'; c++)
-		if ((unsigned char)*c < ' ' || *c == 0x7f)
-			buf_printf(&b, "'$'\\%03o''", (unsigned)*c);
-		else
-			buf_putc(&b, *c);
+	for (const char *c = shell_word_quote(a, name); *c != '\0';) {
+		size_t len = printable_control_len(c);
+
+		if (len == 0)
+			buf_putc(&b, *c++);
+		for (; len > 0; len--)
+			buf_printf(&b, "'$'\\%03o''", (unsigned char)*c++);
+	}
 	return arena_strdup(a, buf_cstr(&b));
+}
+
+const char *
+shell_word_plain(struct arena *a, const char *name)
+{
+	char *ret;
+
+	if (name == NULL)
+		return NULL;
+	ret = arena_strdup(a, printable_line(a, name, '_'));
+	for (char *c = ret; *c != '\0'; c++)
+		if (!is_plain(c) || (c == ret && *c == '-'))
+			*c = '_';
+	return ret;
 }

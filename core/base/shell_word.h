@@ -9,5 +9,8 @@ const char *shell_word_quote(struct arena *a, const char *text);
 /* Returns a name for a message or a suggested command, as ls(1) prints it: on
  * one line, and quoted only if a shell would interpret it. */
 const char *shell_word_show(struct arena *a, const char *name);
+/* Returns name with "_" for each character that would need quotes, and for a
+ * leading "-". name may be NULL. */
+const char *shell_word_plain(struct arena *a, const char *name);
 
 #endif

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/home.h"
@@ -177,9 +178,11 @@ note_not_uploaded(const struct project *p, const struct bind *b,
 		"%s is not uploaded, because %s; the service %s %s on %s: to "
 		"copy it, run \"rsync -a --mkpath %s%s root@%s:%s\"",
 		b->shown, why, f != NULL ? "uses" : "waits for", b->m->source,
-		f != NULL ? f->node : "a node", b->shown,
+		f != NULL ? f->node : "a node",
+		shell_word_show(p->c->a, b->shown),
 		p->site.is_folder(p->site.ctx, b->path) ? "/" : "",
-		f != NULL ? f->node : "HOST", b->m->source);
+		f != NULL ? f->node : "HOST",
+		shell_word_show(p->c->a, b->m->source));
 }
 
 /* A node accepts a new checkout as a replacement for a folder. Its report may

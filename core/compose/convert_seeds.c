@@ -239,12 +239,16 @@ static const char *
 copy_command(const struct seed_work *w)
 {
 	const struct bind *b = w->s->b;
+	const char *here = shell_word_show(w->a, b->shown);
+	const char *there = shell_word_show(w->a, b->m->target);
 
 	if (w->p->site.is_folder(w->p->site.ctx, b->path))
-		return arena_printf(w->a, "swarm cp %s/. %s:%s", b->shown,
-				    b->s->name, b->m->target);
-	return arena_printf(w->a, "swarm exec -i %s sh -c 'cat >%s' <%s",
-			    b->s->name, b->m->target, b->shown);
+		return arena_printf(w->a, "swarm cp %s/. %s:%s", here,
+				    b->s->name, there);
+	return arena_printf(
+		w->a, "swarm exec -i %s sh -c %s <%s", b->s->name,
+		shell_word_quote(w->a, arena_printf(w->a, "cat >%s", there)),
+		here);
 }
 
 static int

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 
@@ -96,7 +97,8 @@ home_refuse(const struct project *p, const struct bind *b)
 			"%s: to keep using that data, move these files away; "
 			"to use these files instead, run \"swarm volume "
 			"abandon %s --on %s\"",
-			b->path, path, f->node, path, f->node);
+			b->path, path, f->node, shell_word_show(p->c->a, path),
+			f->node);
 	return cursor_fail(
 		&b->place, p->c->e,
 		"%s contains files, but the stack's data is in %s: deploy from "

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/dispatcher/dispatcher_impl.h"
@@ -100,6 +101,9 @@ describe(struct node_edit *edit, const struct dispatcher_hello *h)
 	arena_fini(&edit->arena);
 	model_copy(&node_description_type, h->description, &edit->arena,
 		   &edit->description);
+	/* A node chooses its own name, and remedies use that in commands. */
+	edit->description.hostname =
+		shell_word_plain(&edit->arena, edit->description.hostname);
 	edit->data_addr = arena_strdup(&edit->arena, h->data_addr);
 	edit->load_balancer = arena_strdup(&edit->arena, h->load_balancer);
 	edit->data_mtu = h->data_mtu;

@@ -5,6 +5,7 @@
 
 #include "core/api/stack/stack.h"
 #include "core/backup/backups.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/drill/drills.h"
@@ -137,13 +138,13 @@ check_preconditions(struct homes_view *v, const struct drill *d,
 			       "with \"swarm volume backup\"",
 			       d->stack);
 	if (unsaved != NULL)
-		return err_set(e, -EBUSY,
-			       "%s on %s has no backup, so the stack would "
-			       "start without it: run \"swarm volume backup "
-			       "%s\", or give it the label " LABEL_BACKUP
-			       "=off",
-			       stay_word(unsaved->name, &v->arena),
-			       unsaved->hostname, unsaved->name);
+		return err_set(
+			e, -EBUSY,
+			"%s on %s has no backup, so the stack would "
+			"start without it: run \"swarm volume backup "
+			"%s\", or give it the label " LABEL_BACKUP "=off",
+			stay_word(unsaved->name, &v->arena), unsaved->hostname,
+			shell_word_show(&v->arena, unsaved->name));
 	if (controllers_has_stack(v->state, name))
 		return err_set(
 			e, -EEXIST,

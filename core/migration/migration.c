@@ -1,4 +1,5 @@
 /* migration.c - the list of migrations, and the small ones; see migration.h. */
+#include "core/base/shell_word.h"
 #include "core/migration/migration_impl.h"
 
 #include "core/base/str.h"
@@ -46,6 +47,22 @@ migrate_proxy_image(const struct state *s, const void *object, struct tx *tx)
 	system_image_edit(to, SYSTEM_IMAGE_PROXY)->tried = PROXY_IMAGE_MUSL;
 }
 
+/* Before 0.8.0, a node's name could contain any character. */
+static void
+migrate_hostname(const struct state *s, const void *object, struct tx *tx)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct node_object *n = object;
+	const char *name = shell_word_plain(&a, n->description.hostname);
+	struct node_object *to;
+
+	(void)s;
+	if (name == NULL || str_eq(name, n->description.hostname))
+		return;
+	to = migration_edit(n, tx);
+	to->description.hostname = arena_strdup(object_arena(to), name);
+}
+
 /* Add new rows at the end: each row may rely on those before it. */
 static const struct migration migrations[] = {
 	{ "start times of tasks", OBJECT_TASK, migrate_running_at },
@@ -60,6 +77,7 @@ static const struct migration migrations[] = {
 	  migrate_record_reason },
 	{ "undo notes of stacks", OBJECT_STACK, migrate_undo_notes },
 	{ "proxy image", OBJECT_CLUSTER, migrate_proxy_image },
+	{ "names of nodes", OBJECT_NODE, migrate_hostname },
 };
 
 struct tx_size {

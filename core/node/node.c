@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/pull_auth.h"
@@ -26,6 +27,8 @@ take_description(struct node *n, const struct node_description *d)
 	arena_init(&n->host.description_arena);
 	model_copy(&node_description_type, d, &n->host.description_arena,
 		   &n->host.description);
+	n->host.description.hostname =
+		shell_word_plain(&n->host.description_arena, d->hostname);
 	arena_fini(&old);
 	identity_describe(n);
 }

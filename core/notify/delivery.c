@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/json.h"
 #include "core/base/name_list.h"
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
@@ -73,7 +74,7 @@ put_line(struct writer *w, const char *line)
 		const char *escape = escape_of(w->format, line);
 
 		len = str_utf8_len(line, (size_t)(end - line));
-		if (len == 0 || (unsigned char)*line < ' ' || *line == 0x7f)
+		if (len == 0 || printable_control_len(line) > 0)
 			buf_putc(&w->text, ' ');
 		else if (escape != NULL)
 			buf_puts(&w->text, escape);

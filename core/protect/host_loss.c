@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/base/name_list.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/gather.h"
@@ -99,7 +100,7 @@ fate_with_standby(struct homes_view *v, const struct standby_group *g,
 	    loss_ns(v, g, &l) > g->wants.max_loss_ns)
 		how = arena_printf(a,
 				   "when you run \"swarm volume promote %s\"",
-				   g->volumes.v[0]->name);
+				   shell_word_show(a, g->volumes.v[0]->name));
 	return arena_printf(a, "fails over %s; may lose %s of writes%s%.400s",
 			    how, summary_span(loss_ns(v, g, &l), a),
 			    l.status.err != NULL ? "; syncs are failing: " : "",

@@ -16,6 +16,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json.h"
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/protocol/request.h"
 #include "net/cli/impacts.h"
@@ -40,21 +41,7 @@
 static size_t
 hidden_len(const char *s)
 {
-	const unsigned char *c = (const unsigned char *)s;
-
-	if (c[0] == '\t' || c[0] == '\n')
-		return 0;
-	if (c[0] < 0x20 || c[0] == 0x7f)
-		return 1;
-	/* U+0080 to U+009F are C1 control characters, which some terminals
-	 * interpret. */
-	if (c[0] == 0xc2 && c[1] < 0xa0)
-		return strnlen(s, 2);
-	/* U+202A to U+202E and U+2066 to U+2069 reorder the rest of a line. */
-	if (c[0] == 0xe2 && ((c[1] == 0x80 && c[2] >= 0xaa && c[2] <= 0xae) ||
-			     (c[1] == 0x81 && c[2] >= 0xa6 && c[2] <= 0xa9)))
-		return 3;
-	return 0;
+	return *s == '\t' || *s == '\n' ? 0 : printable_control_len(s);
 }
 
 const char *

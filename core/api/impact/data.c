@@ -1,6 +1,7 @@
 /* data.c - the impact on data that a service leaves behind, or that is deleted.
  */
 #include "core/api/impact/impact_impl.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
@@ -132,7 +133,7 @@ how_to_bring(struct assessment *w, const struct use *u,
 				       stack, service)
 			: arena_printf(w->a, "swarm service scale %s=0",
 				       service),
-		u->o->name, name);
+		shell_word_show(w->a, u->o->name), name);
 }
 
 /* A file can lose a mount by mistake. A user's command or label names it. */

@@ -6,6 +6,7 @@
 #include "core/api/impact/impact_impl.h"
 #include "core/api/volume/volume.h"
 #include "core/base/name_list.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/stay.h"
@@ -105,7 +106,8 @@ add_needed(struct assessment *w, const struct node_object *n,
 			   "node %s has volume %s, which service %s needs: "
 			   "first fail over to its standby with \"swarm volume "
 			   "promote %s\"",
-			   host, o->name, s->spec.name, o->name);
+			   host, o->name, s->spec.name,
+			   shell_word_show(w->a, o->name));
 		return;
 	}
 	impact_add(
@@ -119,7 +121,7 @@ add_needed(struct assessment *w, const struct node_object *n,
 				       "move it with \"swarm node drain %s\"",
 				       host)
 			: "start the node and drain it",
-		o->name, host);
+		shell_word_show(w->a, o->name), host);
 }
 
 static void

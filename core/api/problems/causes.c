@@ -3,6 +3,7 @@
  * cause is named only if the tables show the connection.
  */
 #include "core/api/problems/finders.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
@@ -396,10 +397,11 @@ trace_failover(const struct search *s, struct problems all,
 	root->is_recovered = is_complete(&r);
 	describe_recovery(s, &r, root, is_stated);
 	(void)describe_losses(s, all, root); /* root is one */
-	root->next = arena_printf(s->a,
-				  "check your data, then run: swarm problems "
-				  "--acknowledge %s",
-				  str_or(root->lost_on, root->name));
+	root->next = arena_printf(
+		s->a,
+		"check your data, then run: swarm problems "
+		"--acknowledge %s",
+		shell_word_show(s->a, str_or(root->lost_on, root->name)));
 }
 
 /* ---- causes -------------------------------------------------------------- */
@@ -463,7 +465,8 @@ trace_outage(const struct search *s, struct problems all, struct problem *root,
 		root->next = arena_printf(s->a,
 					  "%s. To acknowledge the loss: swarm "
 					  "problems --acknowledge %s",
-					  root->next, root->name);
+					  root->next,
+					  shell_word_show(s->a, root->name));
 }
 
 static void

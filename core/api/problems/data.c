@@ -3,6 +3,7 @@
  * take along.
  */
 #include "core/api/problems/finders.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/homes/backed_up.h"
@@ -21,7 +22,7 @@ abandoning(const struct search *s, const struct volume_object *o)
 	return arena_printf(
 		s->a,
 		"to continue without the data: swarm volume abandon %s --on %s",
-		o->name, o->hostname);
+		shell_word_show(s->a, o->name), o->hostname);
 }
 
 const char *
@@ -49,7 +50,7 @@ problem_restoring(const struct search *s, const struct volume_object *o)
 			    has_partner ? ", together with the volumes that "
 					  "were backed up with it"
 					: "",
-			    o->name, o->hostname,
+			    shell_word_show(s->a, o->name), o->hostname,
 			    has_partner ? " --together" : "");
 }
 
@@ -89,7 +90,7 @@ copies_advice(const struct search *s, const struct volume_object *o)
 	copy = arena_printf(s->a,
 			    "to use the copy on %s, as it was %s ago: swarm "
 			    "volume promote %s --on %s --epoch %llu; ",
-			    host, age, o->name, host,
+			    host, age, shell_word_show(s->a, o->name), host,
 			    (unsigned long long)c->epoch);
 	return x != NULL && x->good_at > c->left_at
 		       ? arena_printf(s->a, "%s%s", backup, copy)
@@ -181,7 +182,8 @@ find_data_emptied(const struct search *s, const void *object,
 				     "to switch back to that data: swarm "
 				     "volume promote %s --on %s; to delete it: "
 				     "swarm volume rm --former %s --on %s",
-				     o->name, host, o->name, host);
+				     shell_word_show(s->a, o->name), host,
+				     shell_word_show(s->a, o->name), host);
 	} else if (o->news.turn == VOLUME_EMPTIED && o->copies.count == 0 &&
 		   o->news.at + EMPTIED_NS > s->env->now.wall_ns &&
 		   rescheduled(s, o) != NULL) {
@@ -192,7 +194,8 @@ find_data_emptied(const struct search *s, const void *object,
 			"to switch back to that data: swarm volume promote %s "
 			"--on %s; to keep the current data: swarm volume "
 			"promote %s --on %s",
-			o->name, host, o->name, o->hostname);
+			shell_word_show(s->a, o->name), host,
+			shell_word_show(s->a, o->name), o->hostname);
 	}
 	if (host == NULL)
 		return false;
@@ -241,7 +244,8 @@ find_data_split(const struct search *s, const void *object, struct problem *ret)
 		s->a,
 		"to make both use this copy: swarm volume promote %s --on %s; "
 		"to keep them separate, give one service the label %s=%s",
-		o->name, o->hostname, LABEL_UNTIE, o->name);
+		shell_word_show(s->a, o->name), o->hostname, LABEL_UNTIE,
+		shell_word_show(s->a, o->name));
 	return true;
 }
 

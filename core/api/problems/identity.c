@@ -1,4 +1,5 @@
 /* identity.c - copies whose lineage needs a user's decision. */
+#include "core/base/shell_word.h"
 #include "core/manager/homes/identity.h"
 
 #include "core/api/problems/finders.h"
@@ -42,8 +43,9 @@ find_data_diverged(const struct search *s, const void *object,
 		if (!c->is_rival || c->expired)
 			continue;
 		host = problem_host_name(s, c->node_id);
-		which = arena_printf(s->a, "%s --on %s --epoch %llu", o->name,
-				     host, (unsigned long long)c->epoch);
+		which = arena_printf(s->a, "%s --on %s --epoch %llu",
+				     shell_word_show(s->a, o->name), host,
+				     (unsigned long long)c->epoch);
 		ret->since = c->left_at;
 		ret->cause = arena_printf(
 			s->a,
@@ -54,7 +56,8 @@ find_data_diverged(const struct search *s, const void *object,
 			s->a,
 			"to switch to that copy: swarm volume promote %s; to "
 			"delete it: swarm volume rm --former %s",
-			which, which);
+			shell_word_show(s->a, which),
+			shell_word_show(s->a, which));
 		return true;
 	}
 	return false;

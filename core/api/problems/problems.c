@@ -7,6 +7,8 @@
 #include "core/api/control_impl.h"
 #include "core/api/problems/finders.h"
 #include "core/base/check.h"
+#include "core/base/printable.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/feature.h"
@@ -182,10 +184,13 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 			  ? "cluster"
 			  : str_or(object_name(o, s->a), o->id);
 	if (p->is_event)
-		p->remedy = arena_printf(s->a,
-					 "%s; or just acknowledge it: swarm "
-					 "problems --acknowledge %s",
-					 p->remedy, p->name);
+		p->remedy =
+			arena_printf(s->a,
+				     "%s; or just acknowledge it: swarm "
+				     "problems --acknowledge %s",
+				     p->remedy, shell_word_show(s->a, p->name));
+	p->cause = printable_line(s->a, p->cause, ' ');
+	p->remedy = printable_line(s->a, p->remedy, ' ');
 	if (!p->is_event ||
 	    !str_eq(kvs_get(&state_cluster(s->env->state)->acknowledged,
 			    p->key),

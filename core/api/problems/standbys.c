@@ -3,6 +3,7 @@
 #include "core/api/problems/finders.h"
 
 #include <string.h>
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
@@ -50,7 +51,7 @@ problem_standby_advice(const struct search *s, const struct volume_object *o,
 		"writes%s: swarm volume promote %s",
 		node_name(l.n), seconds(s, takeover_loss_ns(s->homes, &g, &l)),
 		series_newer_text(s->homes, o, l.as_of, o->epoch, s->a),
-		o->name);
+		shell_word_show(s->a, o->name));
 	if (!g.wants.fails_over)
 		return advice;
 	if (takeover_choose(s->homes, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
@@ -443,7 +444,8 @@ find_damaged_copy(const struct search *s, const struct volume_object *o,
 			"volumes/~former.%s.%llu/_data under that host's data "
 			"directory if needed; then delete that copy: swarm "
 			"volume rm --former %s --on %s --epoch %llu",
-			o->head.id, (unsigned long long)c->epoch, o->name, host,
+			o->head.id, (unsigned long long)c->epoch,
+			shell_word_show(s->a, o->name), host,
 			(unsigned long long)c->epoch);
 		return true;
 	}
@@ -616,7 +618,8 @@ find_failed_over(const struct search *s, const void *object,
 			"in volumes/~former.* under that host's data "
 			"directory, then delete it: swarm volume rm --former "
 			"%s --on %s --epoch %llu",
-			o->name, loss.from, (unsigned long long)loser->epoch);
+			shell_word_show(s->a, o->name), loss.from,
+			(unsigned long long)loser->epoch);
 	} else if (o->loss != NULL &&
 		   o->loss->at + FAILED_OVER_NS > s->env->now.wall_ns) {
 		loss = *o->loss;

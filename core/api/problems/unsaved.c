@@ -1,6 +1,7 @@
 /* unsaved.c - data that the user assumes is persistent, but that is about to be
  * lost. */
 #include "core/api/problems/finders.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
 #include "core/model/naming.h"
@@ -48,8 +49,8 @@ find_in_task(const struct search *s, const struct service *service,
 			"them into a volume with \"swarm volume import\", and "
 			"mount it at that path; if you do not need them: swarm "
 			"service update --label-add %s=all %s",
-			task_name(t, s->a), path, LABEL_EPHEMERAL,
-			service->spec.name);
+			task_name(t, s->a), shell_word_show(s->a, path),
+			LABEL_EPHEMERAL, service->spec.name);
 		return true;
 	}
 	return false;

@@ -5,6 +5,7 @@
 
 #include "core/api/volume/asked.h"
 #include "core/base/json.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/homes/cargo.h"
@@ -321,7 +322,7 @@ abandon(struct asked *q)
 			q->c->a,
 			"; its data stays there, and \"swarm volume promote %s "
 			"--on %s\" switches back to it",
-			o->name, o->hostname);
+			shell_word_show(q->c->a, o->name), o->hostname);
 	q->text = arena_printf(q->c->a, "services continue without %s of %s%s",
 			       it, o->hostname, rest);
 	(void)volume_leave_home(homes_edit(&q->v, o), VOLUME_ABANDONED,

@@ -1,5 +1,6 @@
 /* promote.c - requests that make another copy of a volume the live one. */
 #include "core/api/volume/asked.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/homes/backed_up.h"
@@ -266,7 +267,8 @@ take_over(struct asked *q, const struct volume_object *o,
 			q, 409,
 			"cannot promote volume %s: %s; to continue without its "
 			"data: \"swarm volume abandon %s --on %s\"",
-			o->name, why, o->name, o->hostname);
+			o->name, why, shell_word_show(q->c->a, o->name),
+			o->hostname);
 		for (uint32_t i = 0; i < o->standbys.count; i++)
 			q->c->ret->later |= homes_awaits_report(
 				&q->v, o->standbys.v[i].node_id);
@@ -479,7 +481,7 @@ undelete(struct asked *q)
 			     "there is no recoverable deleted volume %s: see "
 			     "\"swarm volume ls --all\" and \"swarm volume "
 			     "backups %s\"",
-			     q->name, q->name);
+			     q->name, shell_word_show(q->c->a, q->name));
 }
 
 void

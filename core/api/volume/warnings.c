@@ -4,6 +4,7 @@
  */
 #include "core/api/volume/volume.h"
 #include "core/base/json.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/backed_up.h"
@@ -78,7 +79,7 @@ earlier_data(struct homes_view *v, const char *name, struct arena *a)
 			return arena_printf(
 				a,
 				"\"swarm volume backups %s\" lists its backups",
-				name);
+				shell_word_show(a, name));
 	return NULL;
 }
 

@@ -1,6 +1,7 @@
 /* backed_up.c - see backed_up.h. */
 #include "core/manager/homes/backed_up.h"
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/lineage.h"
@@ -107,7 +108,7 @@ series_undone_text(const struct backup_series *s, struct arena *a)
 		"run \"swarm volume restore %s --at ID\"",
 		stay_word(s->of.name, a),
 		s->is_passed_over ? "switch to earlier data" : "rollback",
-		s->of.name, s->of.name);
+		shell_word_show(a, s->of.name), shell_word_show(a, s->of.name));
 }
 
 void
@@ -211,7 +212,7 @@ series_newer_text(const struct homes_view *v, const struct volume_object *o,
 	return arena_printf(a,
 			    " (its backup is newer than the standby, and "
 			    "\"swarm volume restore %s\" restores it)",
-			    o->name);
+			    shell_word_show(a, o->name));
 }
 
 bool

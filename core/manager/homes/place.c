@@ -3,6 +3,7 @@
  * where its paths exist. Such a task waits for its home, unless it may continue
  * without its data.
  */
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
@@ -231,12 +232,12 @@ homes_away_text(const struct volume_object *o, const struct node_object *n,
 {
 	const char *otherwise = arena_printf(
 		a, "without its data with \"swarm volume abandon %s --on %s\"",
-		o->name, o->hostname);
+		shell_word_show(a, o->name), o->hostname);
 
 	if (volume_has_standby(o))
 		otherwise = arena_printf(
 			a, "on its standby with \"swarm volume promote %s\"",
-			o->name);
+			shell_word_show(a, o->name));
 	return arena_printf(
 		a, "waiting for node %s, which has %s: %s, or continue %s",
 		o->hostname, stay_word(o->name, a),
@@ -307,7 +308,7 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 		buf_printf(&why,
 			   "; to continue without it: \"swarm volume abandon "
 			   "%s --on %s\"",
-			   o->name, o->hostname);
+			   shell_word_show(&w->v->arena, o->name), o->hostname);
 	else if (o->kind == VOLUME_PLAIN &&
 		 (x == NULL || x->kind == VERDICT_STOPS))
 		buf_printf(&why, "; to move it: \"swarm volume move %s HOST\"",

@@ -2,6 +2,7 @@
  * slots.c - the tasks of one service and their volumes: which they use, when
  * they have to stop for them, and when an update has to wait.
  */
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/backed_up.h"
@@ -362,7 +363,9 @@ why_not_at_home(struct homes_view *v, const struct stay *st)
 			       "the constraints exclude node %s, which has %s, "
 			       "and it cannot move: %s; to continue without "
 			       "its data: \"swarm volume abandon %s --on %s\"",
-			       o->hostname, it, x->why, o->name, o->hostname);
+			       o->hostname, it, x->why,
+			       shell_word_show(&v->arena, o->name),
+			       o->hostname);
 	bar = stay_bar(v, st, n);
 	return bar == NULL
 		       ? NULL

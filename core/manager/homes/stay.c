@@ -1,6 +1,7 @@
 /* stay.c - see stay.h. */
 #include "core/manager/homes/stay.h"
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/follow.h"
@@ -32,7 +33,8 @@ const char *
 stay_word(const char *name, struct arena *a)
 {
 	return arena_printf(a, "%s %s",
-			    source_is_path(name) ? "folder" : "volume", name);
+			    source_is_path(name) ? "folder" : "volume",
+			    shell_word_show(a, name));
 }
 
 static bool
@@ -408,7 +410,8 @@ choose(const struct pick *p, const struct volume_object *x,
 			"volume %s exists on %s and on %s, and no service has "
 			"used either: choose one with \"swarm volume promote "
 			"%s --on HOST\"",
-			x->name, x->hostname, y->hostname, x->name);
+			x->name, x->hostname, y->hostname,
+			shell_word_show(&p->v->arena, x->name));
 	return x;
 }
 
@@ -508,13 +511,13 @@ apart_text(struct homes_view *v, const struct volume_object *x,
 		return tracking_error(identity_standing(v, missing),
 				      missing->name, missing->hostname, a);
 	if (homes_is_missing(v, missing))
-		return arena_printf(a,
-				    "%s is missing on %s: mount its disk, "
-				    "restore it, or continue without it with "
-				    "\"swarm volume abandon %s --on %s\"",
-				    stay_word(missing->name, a),
-				    missing->hostname, missing->name,
-				    missing->hostname);
+		return arena_printf(
+			a,
+			"%s is missing on %s: mount its disk, "
+			"restore it, or continue without it with "
+			"\"swarm volume abandon %s --on %s\"",
+			stay_word(missing->name, a), missing->hostname,
+			shell_word_show(a, missing->name), missing->hostname);
 	return arena_printf(a,
 			    "%s is on %s, but %s is on %s: move them to the "
 			    "same node with \"swarm volume move %s %s\"",
@@ -710,7 +713,9 @@ bar_tie(struct homes_view *v, const struct stay *st, const struct tie *t,
 		return arena_printf(&v->arena,
 				    "a different volume %s (to use it: \"swarm "
 				    "volume promote %s --on %s\") exists",
-				    o->name, o->name, node_name(n));
+				    o->name,
+				    shell_word_show(&v->arena, o->name),
+				    node_name(n));
 	return NULL;
 }
 

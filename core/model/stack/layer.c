@@ -1,6 +1,7 @@
 /* layer.c - see layer.h. */
 #include "core/model/stack/layer.h"
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 
@@ -27,9 +28,10 @@ layer_text(const struct layer_sum *sum, struct arena *a)
 	char size[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < sum->largest.count && i <= NAMED_MAX; i++)
-		dirs = arena_printf(a, "%s%s%.*s", dirs, i > 0 ? ", " : "",
-				    LAYER_PATH_MAX,
-				    i < NAMED_MAX ? sum->largest.v[i] : "...");
+		dirs = arena_printf(
+			a, "%s%s%.*s", dirs, i > 0 ? ", " : "", LAYER_PATH_MAX,
+			i < NAMED_MAX ? shell_word_show(a, sum->largest.v[i])
+				      : "...");
 	size_human(sum->bytes, size);
 	return arena_printf(a, "%s in %llu file%s (%s)", size,
 			    (unsigned long long)sum->files,

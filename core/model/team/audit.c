@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 
@@ -43,20 +44,6 @@ TYPE(audit_page, "AuditPage",
 #undef THIS
 /* clang-format on */
 
-/* C0, DEL and C1; and the characters that break a line or turn its direction:
- * U+2028 to U+202E, U+2066 to U+2069. */
-static bool
-is_control(const uint8_t *c, size_t len)
-{
-	if (len == 1)
-		return c[0] < ' ' || c[0] == 0x7f;
-	if (len == 2)
-		return c[0] == 0xc2 && c[1] < 0xa0;
-	return c[0] == 0xe2 &&
-	       ((c[1] == 0x80 && c[2] >= 0xa8 && c[2] <= 0xae) ||
-		(c[1] == 0x81 && c[2] >= 0xa6 && c[2] <= 0xa9));
-}
-
 static const char *
 plain(const char *text, struct arena *a)
 {
@@ -73,7 +60,7 @@ plain(const char *text, struct arena *a)
 
 		if (out.len + max_u64(len, 1) > AUDIT_TEXT_MAX)
 			break;
-		if (len == 0 || is_control((const uint8_t *)s, len))
+		if (len == 0 || printable_control_len(s) > 0)
 			buf_putc(&out, '?');
 		else
 			buf_put(&out, s, len);

@@ -9,6 +9,7 @@
 
 #include "core/api/receipt.h"
 #include "core/base/mem.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/type.h"
 #include "core/manager/ca.h"
@@ -322,7 +323,8 @@ enrol_new(struct node *n, const struct sender *from, const struct message *m,
 	x->role = role;
 	x->availability = b->availability;
 	x->witness = b->witness;
-	x->hostname = keep_word(&x->arena, b->hostname);
+	x->hostname =
+		shell_word_plain(&x->arena, keep_word(&x->arena, b->hostname));
 	x->version = keep_word(&x->arena, b->version);
 	id_make(&n->rand_state, x->node_id);
 	sign(n, x, b->csr);

@@ -7,6 +7,7 @@
 #include "core/api/control.h"
 #include "core/api/problems/problems.h"
 #include "core/base/check.h"
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
 #include "core/model/cert.h"
@@ -43,11 +44,12 @@ struct metric {
 static void
 put_label(struct buf *out, const struct kv *label)
 {
+	owned(arena_fini) struct arena a = { 0 };
+	const char *value = printable_line(&a, str_or(label->value, ""), '?');
+
 	buf_printf(out, "%s=\"", label->key);
-	for (const char *at = str_or(label->value, ""); *at != '\0'; at++)
-		if (*at == '\n')
-			buf_puts(out, "\\n");
-		else if (*at == '"' || *at == '\\')
+	for (const char *at = value; *at != '\0'; at++)
+		if (*at == '"' || *at == '\\')
 			buf_printf(out, "\\%c", *at);
 		else
 			buf_putc(out, *at);

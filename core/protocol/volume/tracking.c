@@ -2,6 +2,7 @@
 #include "core/protocol/volume/tracking.h"
 
 #include "core/base/hash.h"
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 
 struct volume_fact
@@ -114,7 +115,7 @@ tracking_remedy(enum copy_standing s, const char *name, const char *host,
 			    "volume promote %s --on %s\"",
 			    s == STANDING_REPLACED ? "mount its disk"
 						   : "restore the newer data",
-			    name, host);
+			    shell_word_show(a, name), host);
 }
 
 const char *

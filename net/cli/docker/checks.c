@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
@@ -262,7 +263,8 @@ check_new(struct migration *m, struct pair *x, struct err *e)
 		       "a service has used %s on %s, so it may be newer than "
 		       "Docker's: deploy without --from-docker to keep it, or "
 		       "set it aside with \"swarm volume abandon %s\"",
-		       word, tree_str(row, "Node"), x->ours);
+		       word, tree_str(row, "Node"),
+		       shell_word_show(&m->cli->arena, x->ours));
 }
 
 /* Returns 1 if the pair has no data, and should be dropped. */

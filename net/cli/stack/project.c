@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/cluster/pairs.h"
@@ -55,7 +56,9 @@ project_put_risks(struct cli *cli, const json_t *risks)
 				arena_printf(&cli->arena, "%-*s%s\n",
 					     TITLE_WIDTH,
 					     k == 0 ? rows[i].title : "",
-					     text_at(lines, k)));
+					     printable_line(&cli->arena,
+							    text_at(lines, k),
+							    ' ')));
 	}
 }
 

@@ -3,6 +3,7 @@
  * (core/protect/applications.c). */
 #include <errno.h>
 
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "net/cli/cluster/pairs.h"
 #include "net/cli/cluster/problems.h"
@@ -84,8 +85,10 @@ static void
 put_line(struct cli *cli, const char *title, const char *text)
 {
 	if (!str_empty(text))
-		cli_put(cli->out, arena_printf(&cli->arena, "%-*s%s\n",
-					       TITLE_WIDTH, title, text));
+		cli_put(cli->out,
+			arena_printf(&cli->arena, "%-*s%s\n", TITLE_WIDTH,
+				     title,
+				     printable_line(&cli->arena, text, ' ')));
 }
 
 /* x is NULL if the stack has no services. */

@@ -3,6 +3,7 @@
  * services find their data.
  */
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -50,7 +51,7 @@ change(struct cli *cli, const struct parsed *p, const char *verb,
 			.again = promotes
 					 ? arena_printf(
 						   a, "swarm volume promote %s",
-						   name)
+						   shell_word_show(a, name))
 					 : arena_printf(
 						   a, "swarm volume move %s %s",
 						   name,

@@ -5,6 +5,7 @@
 #include "core/history/history.h"
 #include "core/model/backup_job.h"
 #include "core/model/drill.h"
+#include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/status.h"
 #include "core/model/system_image.h"
@@ -360,4 +361,18 @@ T(undo_notes_are_deleted_if_the_stack_has_a_history_or_is_gone)
 		EQ(state_count(w.state, OBJECT_ENTRY), entries);
 		world_close(&w);
 	}
+}
+
+T(a_nodes_name_becomes_safe_to_paste)
+{
+	struct node_object *n = new_object(OBJECT_NODE);
+	struct world w;
+
+	world_init(&w);
+	n->description.hostname = "old web;reboot";
+	put(&w, n);
+	EQ(migrate(&w), 1);
+	EQ_STR(node_name(state_get(w.state, OBJECT_NODE, ID)),
+	       "old_web_reboot");
+	world_close(&w);
 }

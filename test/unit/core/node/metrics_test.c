@@ -28,7 +28,7 @@ T(values_have_a_type_and_escaped_labels)
 	start();
 	OK(reports("# TYPE swarm_container_cpu_seconds_total counter\n"
 		   "swarm_container_cpu_seconds_total{container=\"a\\\"b\\\\c"
-		   "\\nd\",service=\"\"} 1.5\n"));
+		   "?d\",service=\"\"} 1.5\n"));
 	OK(reports("\nswarm_disk_size_bytes 35184372088832\n"));
 	OK(!reports("swarm_raft"));
 	end();

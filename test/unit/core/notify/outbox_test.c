@@ -166,14 +166,15 @@ T(a_problem_that_returns_while_its_end_is_sent_is_reported_again)
 T(a_programs_words_stay_text_in_slack)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	struct problem p = problem("k", 1, "<!channel>\n\"\x1b[2J\xff", &a);
+	struct problem p =
+		problem("k", 1, "<!channel>\n\"\x1b[2J\xff\xc2\x9b", &a);
 	struct outbox d;
 
 	ops.spec.format = RECEIVER_SLACK;
 	outbox_init(&d);
 	EQ_STR(sent(&d, (struct problems){ &p, 1 }, 0, &a),
 	       "{\"text\":\"PROBLEM: web1: k, for less than a second\\n"
-	       "Cause: &lt;!channel&gt; \\\" [2J \\n"
+	       "Cause: &lt;!channel&gt; \\\" [2J  \\n"
 	       "Remedy: a &amp;&amp; b\\n\\n(from swarm on m1)\","
 	       "\"mrkdwn\":false,\"unfurl_links\":false}");
 	outbox_fini(&d);
