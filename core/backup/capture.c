@@ -7,6 +7,7 @@
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/protocol/stack.h"
 
 #define OTHERS "the other volumes of its tasks"
@@ -136,7 +137,7 @@ watch_hook(struct job_turn *t, const char *label)
 	    t->task->status.last_lines.count == 0)
 		return why;
 	lines = t->task->status.last_lines;
-	return arena_printf(t->a, "%s: %s", why,
+	return arena_printf(t->a, "%s" OUTPUT_FOLLOWS "%s", why,
 			    str_or(lines.v[lines.count - 1], ""));
 }
 

@@ -342,7 +342,7 @@ check_failure(struct homes_view *v, const struct drill *d, const struct task *t)
 		&v->arena, "the check of %s has failed: %s%s%s",
 		d->checked.v[d->checked.count - 1],
 		task_reason(str_or(t->status.err, "it was stopped")),
-		lines->count > 0 ? ": " : "",
+		lines->count > 0 ? OUTPUT_FOLLOWS : "",
 		lines->count > 0 ? str_or(lines->v[lines->count - 1], "") : "");
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 
 #define REMIND_NS (24 * 3600 * NS_PER_S)
 /* A new leader knows of some problems only when the nodes have reported. */
@@ -130,6 +131,18 @@ clipped(const char *text, struct arena *a)
 			    text);
 }
 
+/* Programs print passwords, so a receiver gets the text that viewers get. */
+static const char *
+without_output(const char *cause, struct arena *a)
+{
+	const size_t len = old_public_len(cause);
+
+	if (cause[len] == '\0')
+		return cause;
+	return arena_printf(a, "%.*s (for the details: swarm problems)",
+			    (int)len, cause);
+}
+
 /* A loss may be sent after its cause, so it carries the summary of the whole
  * incident. */
 static struct problem
@@ -155,7 +168,7 @@ describe(struct entry *x, const struct problem *p, struct now now)
 	n.type = p->type;
 	n.id = p->id;
 	n.name = p->name;
-	n.cause = clipped(p->cause, &a);
+	n.cause = clipped(without_output(p->cause, &a), &a);
 	n.effect = clipped(str_or(p->effect, ""), &a);
 	n.remedy = clipped(p->remedy, &a);
 	n.next = clipped(str_or(p->next, ""), &a);

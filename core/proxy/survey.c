@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/model/evidence.h"
 #include "core/model/naming.h"
+#include "core/model/reason/old.h"
 #include "core/model/status.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
@@ -24,7 +25,7 @@ failure_of(const struct task *t, struct arena *a)
 	if (!task_is_wanted(t) || !task_state_ended(t->status.state))
 		return NULL;
 	return arena_printf(a, "%s%s%s", str_or(t->status.err, "it has exited"),
-			    lines->count > 0 ? ": " : "",
+			    lines->count > 0 ? OUTPUT_FOLLOWS : "",
 			    lines->count > 0 ? lines->v[lines->count - 1] : "");
 }
 

@@ -8,6 +8,7 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/reason/old.h"
 
 #define RETRY_NS (30 * NS_PER_S)
 #define RETRY_MAX_NS (3600 * NS_PER_S)
@@ -128,7 +129,7 @@ failure_of(const struct task *t, struct arena *a)
 			      "it is not serving requests");
 	return arena_printf(a, "%s%s%.300s",
 			    str_or(t->status.err, "it has exited"),
-			    *line != '\0' ? ": " : "", line);
+			    *line != '\0' ? OUTPUT_FOLLOWS : "", line);
 }
 
 /* A trial that exits after it has served may drop requests, so the pause before

@@ -146,7 +146,8 @@ old_public_len(const char *text)
 		"exec_create: ",    "exec_start: ",
 		"exec: ",	    "non-zero exit (",
 		"it was stopped: ", "environment variable",
-		"template: ",	    "the hook failed: "
+		"template: ",	    "the hook failed: ",
+		OUTPUT_FOLLOWS
 	};
 	size_t len = strlen(text);
 

@@ -26,6 +26,7 @@ void old_status_add_code(struct task_status *s, struct arena *a);
 /* These texts are matched below, so they must not change. */
 #define JOIN_WARNING "warning: joined, but "
 #define VOLUME_IN_USE "volume is in use - ["
+#define OUTPUT_FOLLOWS ": output: "
 
 /* ---- phrases ---- */
 

@@ -50,7 +50,9 @@ def test_a_problem_and_its_end_arrive_by_https():
             n.create("--name", "web", "--restart-condition", "none",
                      "--entrypoint", "/nosuch", "swarm/whoami", wait=False)
             wait_for("the problem", lambda: reported(r))
-            check_in("/nosuch", json.loads(r.asked[-1].body)["Text"])
+            check_in("/nosuch", n.swarm("problems", ok=False))
+            check_in("for the details", json.loads(r.asked[-1].body)["Text"])
+            check(b"/nosuch" not in r.asked[-1].body, "the alert quotes the command")
             n.swarm("service", "rm", "web")
             wait_for("its end", lambda: len(reported(r)) > 1)
             check(reported(r) == [("too-few-replicas", "new"),

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/reason/old.h"
 #include "core/notify/delivery.h"
 #include "core/notify/outbox.h"
 #include "test/t.h"
@@ -178,6 +179,32 @@ T(a_programs_words_stay_text_in_slack)
 	       "Remedy: a &amp;&amp; b\\n\\n(from swarm on m1)\","
 	       "\"mrkdwn\":false,\"unfurl_links\":false}");
 	outbox_fini(&d);
+}
+
+T(an_alert_does_not_quote_a_program)
+{
+	static const char *const causes[] = {
+		"web.1 failed: non-zero exit (1): unhealthy: s3cr3t",
+		"web.1 is not healthy yet: s3cr3t",
+		"the hook failed: non-zero exit (1): s3cr3t",
+		"its backup failed: its task was stopped" OUTPUT_FOLLOWS
+		"s3cr3t",
+		"web.1 failed: exec: \"s3cr3t\": not found",
+	};
+	owned(arena_fini) struct arena a = { 0 };
+
+	ops.spec.format = RECEIVER_JSON;
+	for (size_t i = 0; i < ARRAY_LEN(causes); i++) {
+		struct problem p = problem("k", 1, causes[i], &a);
+		const char *body;
+		struct outbox d;
+
+		outbox_init(&d);
+		body = sent(&d, (struct problems){ &p, 1 }, 0, &a);
+		OK(strstr(body, "s3cr3t") == NULL);
+		OK(strstr(body, arena_strndup(&a, causes[i], 12)) != NULL);
+		outbox_fini(&d);
+	}
 }
 
 T(each_chat_gets_its_own_format_and_no_markup)
