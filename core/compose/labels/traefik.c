@@ -240,13 +240,13 @@ add_route(struct translation *t, const struct router *r, struct match m)
 	}
 	if (m.path != NULL && !str_ends(m.path, "/") &&
 	    (doc_get(route, "auth") != NULL || doc_get(route, "allow") != NULL))
-		label_notice(
+		return label_refuse(
 			t, r->rule,
-			arena_printf(
-				t->a,
-				"routes match whole path segments: unlike in "
-				"Traefik, %s.php or %s2 is not protected",
-				m.path, m.path));
+			"routes match whole path segments, so the access rule "
+			"would no longer protect %s.php or %s2: if that is "
+			"acceptable, write PathPrefix(`%s/`), which also "
+			"covers %s",
+			m.path, m.path, m.path, m.path);
 	return doc_get(route, "redirect") != NULL ? 0
 						  : set_service(t, r, route);
 }

@@ -71,8 +71,8 @@ static const struct row {
 	  "{host:a path:/p redirect_status:307 redirect:b/}" },
 	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
 	  WARE("m.stripprefix.prefixes=/x,/p/"), ONLY("path:/p strip:true ") },
-	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
-	  WARE("m.ipwhitelist.sourcerange=::1"), "/p.php" },
+	{ RULE("Host(`a`) && PathPrefix(`/p/`)") ROUTER("r.middlewares=m")
+	  WARE("m.ipwhitelist.sourcerange=::1"), "path:/p allow:" },
 	{ L("traefik.tcp.routers.r.rule=HostSNI(`a`)")
 	  L("traefik.tcp.routers.r.tls.passthrough=true")
 	  L("traefik.tcp.services.s.loadbalancer.server.port=80"),
@@ -119,6 +119,8 @@ static const struct row {
 	  "merge them" },
 	{ WITH("compress=true") WARE("m.compress=1"), "a different value" },
 	{ WITH("stripprefix.prefixes=/p"), "its own path" },
+	{ RULE("Host(`a`) && PathPrefix(`/p`)") ROUTER("r.middlewares=m")
+	  WARE("m.ipwhitelist.sourcerange=::1"), "/p.php" },
 	{ RULE("Host(`a`) && ClientIP(`::1`)"), "want Host" },
 	{ RULE("Host(`a`) && !PathPrefix(`/p`)"), "want Host" },
 	{ RULE("Host(`a`) && Path(`/p`)"), "want Host" },
