@@ -279,15 +279,8 @@ find_parts(struct pull *p, struct parts *ret, struct err *e)
 	if (r == -ECANCELED || p->r->for_task ||
 	    peer_pull_parts(p, SHARE_HOLDERS, ret, &ignored) != 0)
 		return r;
-	if (!p->loaded && p->r->ref.digest == NULL)
-		output_status(
-			&p->out, NULL,
-			arena_printf(
-				&p->r->a,
-				"WARNING: using another node's copy, which may "
-				"be outdated, because the registry failed: %s",
-				e->msg));
-	return 0;
+	/* Another node's copy of a registry's tag may be outdated. */
+	return p->loaded || p->r->ref.digest != NULL ? 0 : r;
 }
 
 static int

@@ -112,16 +112,18 @@ def test_trust_is_set_once_for_the_cluster():
 
 
 @long
-def test_a_pull_says_when_it_takes_another_nodes_copy():
+def test_a_pull_of_a_tag_fails_with_its_registry():
     with registries(), cluster.Cluster(managers=1, workers=1) as c, \
             Odd(5080, "0.0.0.0", "b.test") as r:
         leader, worker = c.hosts
         leader.swarm("registry", "add", "--insecure", r.host)
         pulls(leader, r)
         r.first = lambda q: q.refuse(403, "closed today")
-        said = wait_for("the copy", lambda: worker.swarm("pull", r.ref, ok=None))
-        check_in("may be outdated", said)
-        check_in("closed today", said)
+        check_in("closed today", leader.swarm("pull", r.ref, ok=False))
+        wait_for("the worker knows the registry",
+                 lambda: "closed today" in worker.swarm("pull", r.ref, ok=False))
+        pinned = leader.swarm("image", "inspect", "-f", "{{index .RepoDigests 0}}", r.ref).strip()
+        wait_for("the leader's copy", lambda: "Digest:" in worker.swarm("pull", pinned, ok=None))
 
 
 @long
