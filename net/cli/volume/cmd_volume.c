@@ -98,14 +98,17 @@ warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
 		cli_clean(&cli->arena, tree_str(volume, "Name")));
 }
 
-static void
-warn_of_labels(struct cli *cli, const json_t *volume,
-	       const struct strings *wanted)
+/* Returns false if the volume did not get a label that is one of our settings.
+ */
+static bool
+check_labels(struct cli *cli, const json_t *volume,
+	     const struct strings *wanted)
 {
 	struct arena *a = &cli->arena;
 	const char *subject =
 		arena_printf(a, "volume %s", tree_str(volume, "Name"));
 	struct strings warnings = { 0 };
+	bool has_all = true;
 
 	for (uint32_t i = 0; i < wanted->count; i++) {
 		const char *pair = wanted->v[i];
@@ -117,17 +120,19 @@ warn_of_labels(struct cli *cli, const json_t *volume,
 
 		settings_warn(OF_VOLUME, &(struct kvs){ &label, 1 }, subject, a,
 			      &warnings);
-		if (settings_find(OF_VOLUME, label.key) != NULL &&
-		    !str_eq(json_string_value(has), label.value))
-			*array_add(&warnings, a) =
-				arena_printf(a,
-					     "%s already exists, so the label "
-					     "%s was not added: set it where a "
-					     "service mounts the volume",
-					     subject, pair);
+		if (settings_find(OF_VOLUME, label.key) == NULL ||
+		    str_eq(json_string_value(has), label.value))
+			continue;
+		has_all = false;
+		(void)cli_fail(
+			cli,
+			"%s already exists, so the label %s was not added: set "
+			"it where a service mounts the volume",
+			subject, pair);
 	}
 	for (uint32_t i = 0; i < warnings.count; i++)
 		fprintf(cli->err, "WARNING: %s\n", cli_clean(a, warnings.v[i]));
+	return has_all;
 }
 
 struct adoption {
@@ -158,6 +163,7 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 					.timeout_ns = ADOPTION_NS } };
 	struct buf answer = { 0 };
 	struct err e = { 0 };
+	bool has_labels = false;
 	int rc;
 
 	if (p->args.count > 0)
@@ -170,7 +176,7 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 	if (rc == 0) {
 		volume = json_loadb(buf_cstr(&answer), answer.len, 0, NULL);
 		warn_of_options(cli, volume, options);
-		warn_of_labels(cli, volume, flag_list(p, "label"));
+		has_labels = check_labels(cli, volume, flag_list(p, "label"));
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(volume, "Name")));
 		w.path = cli_path(
@@ -181,7 +187,9 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 	json_decref(volume);
 	json_decref(options);
 	buf_fini(&answer);
-	return rc == 0 ? CLI_OK : cli_fail_err(cli, &e);
+	if (rc < 0)
+		return cli_fail_err(cli, &e);
+	return has_labels ? CLI_OK : CLI_FAILED;
 }
 
 /* ---- prune, rm ----------------------------------------------------------- */

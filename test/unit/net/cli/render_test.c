@@ -338,6 +338,9 @@ T(messages_match_docker)
 		{ "volume create -o device=y data9", 0, "data9\n",
 		  "WARNING: volume data9 already exists with different "
 		  "options, which were not changed\n" },
+		{ "volume create --label swarm.standby=1 data9", 1, "data9\n",
+		  "volume data9 already exists, so the label swarm.standby=1 "
+		  "was not added: set it where a service mounts the volume\n" },
 		{ "volume prune -af", 0,
 		  "Deleted Volumes:\ndata9\n\nTotal reclaimed space: 1.5kB\n",
 		  "" },
