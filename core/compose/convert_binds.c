@@ -178,8 +178,7 @@ note_not_uploaded(const struct project *p, const struct bind *b,
 		"%s is not uploaded, because %s; the service %s %s on %s: to "
 		"copy it, run \"rsync -a --mkpath %s%s root@%s:%s\"",
 		b->shown, why, f != NULL ? "uses" : "waits for", b->m->source,
-		f != NULL ? f->node : "a node",
-		shell_word_show(p->c->a, b->shown),
+		f != NULL ? f->node : "a node", home_shell_word(b, p->c->a),
 		p->site.is_folder(p->site.ctx, b->path) ? "/" : "",
 		f != NULL ? f->node : "HOST",
 		shell_word_show(p->c->a, b->m->source));

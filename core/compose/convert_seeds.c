@@ -239,7 +239,7 @@ static const char *
 copy_command(const struct seed_work *w)
 {
 	const struct bind *b = w->s->b;
-	const char *here = shell_word_show(w->a, b->shown);
+	const char *here = home_shell_word(b, w->a);
 	const char *there = shell_word_show(w->a, b->m->target);
 
 	if (w->p->site.is_folder(w->p->site.ctx, b->path))

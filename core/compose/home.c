@@ -8,6 +8,15 @@
 #include "core/model/naming.h"
 
 const char *
+home_shell_word(const struct bind *b, struct arena *a)
+{
+	const int tilde = *b->shown == '~' ? 1 + (b->shown[1] == '/') : 0;
+
+	return arena_printf(a, "%.*s%s", tilde, b->shown,
+			    shell_word_show(a, b->shown + tilde));
+}
+
+const char *
 home_source_of(const struct mount *m, struct arena *a)
 {
 	return m->type == MOUNT_BIND && strstr(m->source, "{{") == NULL

@@ -28,6 +28,9 @@ struct bind {
 	bool is_recalled; /* no deployed service mounts that folder */
 };
 
+/* Returns b->shown as one word of a suggested command. */
+const char *home_shell_word(const struct bind *b, struct arena *a);
+
 /* The files of a secret. */
 struct packed {
 	const char *name;
