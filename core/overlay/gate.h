@@ -21,14 +21,22 @@
 
 #define GATE_EGRESS_BITS 20 /* of each egress network that swarm has chosen */
 
-/* Takes an address of the egress network. Returns the address between its gates
- * and its leg from which the relay calls for outside clients. Applications may
- * trust the host's own address there as their proxy's. */
+/*
+ * Takes an address of the egress network. Returns the address between its gates
+ * and its leg, which tasks see for containers that call a published port, and
+ * for relayed clients with private addresses if the proxy has the host's own
+ * address there. Applications may trust that one.
+ */
 static inline uint32_t
-gate_relay_source(uint32_t address)
+gate_private_source(uint32_t address, unsigned bits)
 {
-	return (address | UINT32_MAX >> GATE_EGRESS_BITS) - 2;
+	return (address | UINT32_MAX >> bits) - 2;
 }
+
+/* 192.88.99.64, which tasks see for relayed clients from the Internet. Its /24
+ * is assigned to no network (RFC 7526). Unlike the other reserved ranges,
+ * common lists of private addresses do not contain it. */
+#define GATE_PUBLIC_SOURCE UINT32_C(0xc0586340)
 
 /* Takes the task's address on the ingress network. Returns 0 for no gate. */
 static inline uint16_t

@@ -191,8 +191,8 @@ on_repaired(void *ctx, int result, const char *why)
 	if (result & EGRESS_SET_SYSCTLS)
 		report_repair(
 			ctx, "sysctl",
-			"turned IP forwarding on again, because tasks need "
-			"it; check /etc/sysctl.d for net.ipv4.ip_forward=0");
+			"turned IP forwarding on again for the tasks; another "
+			"program had turned it off");
 }
 
 void

@@ -51,9 +51,13 @@ read_number(const char *path, uint64_t *ret)
 static void
 check_forwarding(struct doctor_run *run)
 {
+	const char *of_bridge = arena_printf(
+		&run->arena, "/proc/sys/net/ipv4/conf/%s/forwarding",
+		str_or(run->bridge, "all"));
 	uint64_t on = 1;
 
-	if (read_number("/proc/sys/net/ipv4/ip_forward", &on) && on == 0)
+	if (read_number("/proc/sys/net/ipv4/ip_forward", &on) && on == 0 &&
+	    read_number(of_bridge, &on) && on == 0)
 		doctor_found(run, FINDING_NO_FORWARDING, NULL, NULL);
 }
 

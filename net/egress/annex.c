@@ -74,6 +74,8 @@ make_room(struct nl *nl, int master, int annex, struct err *e)
 	code = link_set_master(nl, s.found, annex, e);
 	if (code == 0)
 		code = link_hairpin(nl, s.found, e);
+	if (code == 0)
+		code = egress_isolate(nl, master, s.found, e);
 	return code == -ENODEV ? 0 : code; /* the task has ended */
 }
 
@@ -93,7 +95,8 @@ join(struct nl *nl, const struct annex *a, int master, int annex, struct err *e)
 		if (code == 0)
 			code = link_set_master(nl, near.index, master, e);
 	}
-	return code;
+	code = code ?: egress_isolate(nl, master, near.index, e);
+	return code ?: egress_isolate(nl, master, near.iflink, e);
 }
 
 /* An annex has no address, and would answer ARP for the bridge's with its own

@@ -17,7 +17,6 @@
 #include "net/netlink/nl.h"
 #include "net/netlink/route.h"
 
-#define LINK_PREFIX "sw"
 #define LINK_ID_LEN 11 /* characters of the task's ID: 57 bits in base 36 */
 #define LINKS_MAX 65536
 #define IPV4_BITS 32
@@ -26,14 +25,15 @@
 static void
 egress_link_name(const char *task_id, char ret[LINK_NAME_MAX])
 {
-	snprintf(ret, LINK_NAME_MAX, LINK_PREFIX "%.*s", LINK_ID_LEN, task_id);
+	snprintf(ret, LINK_NAME_MAX, EGRESS_TASK_PREFIX "%.*s", LINK_ID_LEN,
+		 task_id);
 }
 
 bool
 egress_is_task(const char *name)
 {
-	return str_starts(name, LINK_PREFIX) &&
-	       strlen(name) == strlen(LINK_PREFIX) + LINK_ID_LEN;
+	return str_starts(name, EGRESS_TASK_PREFIX) &&
+	       strlen(name) == strlen(EGRESS_TASK_PREFIX) + LINK_ID_LEN;
 }
 
 /* The parsed parameters of an attachment. */
@@ -83,16 +83,12 @@ read_end(const char *task_id, const char *device, const char *address,
  * from.
  */
 static int
-let_hairpin(struct nl *nl, const char *name, const char *bridge, struct err *e)
+let_hairpin(struct nl *nl, int port, const char *bridge, struct err *e)
 {
-	struct link_change belongs = { .what = LINK_SET_ALIAS,
-				       .alias = bridge };
-	int code;
+	const struct link_change belongs = { port, LINK_SET_ALIAS,
+					     .alias = bridge };
+	int code = link_hairpin(nl, port, e);
 
-	belongs.index = link_find(nl, name, e);
-	if (belongs.index < 0)
-		return belongs.index;
-	code = link_hairpin(nl, belongs.index, e);
 	/* The alias identifies the device if the bridge is removed by someone
 	 * else. */
 	return code < 0 ? code : link_change(nl, &belongs, e);
@@ -137,6 +133,14 @@ no_ipv6(void *ctx, struct err *e)
 	return code == -ENOENT ? 0 : code;
 }
 
+/* Under Docker, a container inherits forwarding from its host, and VPN servers
+ * rely on that. The container's own sysctls are applied later. */
+static int
+set_defaults(void *ctx, struct err *e)
+{
+	return no_ipv6(ctx, e) ?: sysctl_set("net/ipv4/ip_forward", "1", e);
+}
+
 static int
 loopback_up(struct nl *nl, struct err *e)
 {
@@ -177,7 +181,7 @@ attach(const char *bridge, int netns_fd, struct end *end, struct err *e)
 {
 	owned(nl_closep) struct nl *nl = NULL;
 	struct err ignored;
-	int link, code = nl_open(NETLINK_ROUTE, &nl, e);
+	int link, port, code = nl_open(NETLINK_ROUTE, &nl, e);
 
 	if (code == 0)
 		code = netns_do(netns_fd, no_ipv6, NULL, e);
@@ -191,7 +195,10 @@ attach(const char *bridge, int netns_fd, struct end *end, struct err *e)
 	code = add_port(nl, bridge, &end->veth, e);
 	if (code < 0)
 		return code;
-	code = let_hairpin(nl, end->name, bridge, e);
+	port = link_find(nl, end->name, e);
+	code = port < 0 ? port : egress_isolate(nl, link, port, e);
+	if (code == 0)
+		code = let_hairpin(nl, port, bridge, e);
 	if (code == 0)
 		code = set_up_inside(netns_fd, end, e);
 	if (code < 0)
@@ -249,7 +256,7 @@ egress_loopback(const char *netns_path, struct err *e)
 
 	if (fd < 0)
 		return fd;
-	code = netns_do(fd, no_ipv6, NULL, e);
+	code = netns_do(fd, set_defaults, NULL, e);
 	if (code == 0)
 		code = nl_open_in(fd, NETLINK_ROUTE, &nl, e);
 	if (code == 0)

@@ -21,11 +21,10 @@
 #include "net/netlink/route.h"
 
 #define DEFAULT_RUN "/run/swarm"
-#define DEFAULT_NAME "swarm0"
 /* "swarm-" and 9 digits are 15 characters, the maximum of an interface name */
 #define NAME_DIGITS 9
 #define BASE36 36
-#define SYSCTLS 3 /* see sysctl_path() */
+#define SYSCTLS 2 /* see sysctl_path() */
 
 #define CANDIDATE_BITS GATE_EGRESS_BITS
 #define CANDIDATE_SIZE (UINT32_C(1) << (32 - CANDIDATE_BITS))
@@ -45,7 +44,7 @@ egress_name(const char *run, char ret[EGRESS_NAME_MAX])
 	while (len > 1 && run[len - 1] == '/')
 		len--;
 	if (len == strlen(DEFAULT_RUN) && memcmp(run, DEFAULT_RUN, len) == 0) {
-		snprintf(ret, EGRESS_NAME_MAX, "%s", DEFAULT_NAME);
+		snprintf(ret, EGRESS_NAME_MAX, "%s", EGRESS_DEFAULT_NAME);
 		return;
 	}
 	hash = hash_add(HASH_BEGIN, run, len);
@@ -55,7 +54,7 @@ egress_name(const char *run, char ret[EGRESS_NAME_MAX])
 		hash /= BASE36;
 	}
 	digits[NAME_DIGITS] = '\0';
-	snprintf(ret, EGRESS_NAME_MAX, "swarm-%s", digits);
+	snprintf(ret, EGRESS_NAME_MAX, EGRESS_OTHER_PREFIX "%s", digits);
 }
 
 static void
@@ -188,7 +187,7 @@ choose_again(const struct used *u, const struct subnet *before,
  * Names a setting that must be 1. Packets sent to 127.0.0.1:PORT on this host
  * leave by the bridge with a loopback source until they are masqueraded, which
  * needs route_localnet. The table's first chain blocks the opposite direction.
- * The settings of the host's other devices are left to the administrator.
+ * The host's other devices are in forwarding.c.
  */
 static void
 sysctl_path(const char *bridge, unsigned nth, char ret[NL_PATH_MAX])
@@ -196,11 +195,8 @@ sysctl_path(const char *bridge, unsigned nth, char ret[NL_PATH_MAX])
 	static const char *const of_bridge[] = { "forwarding",
 						 "route_localnet" };
 
-	if (nth == 0)
-		snprintf(ret, NL_PATH_MAX, "net/ipv4/ip_forward");
-	else
-		snprintf(ret, NL_PATH_MAX, "net/ipv4/conf/%s/%s", bridge,
-			 of_bridge[nth - 1]);
+	snprintf(ret, NL_PATH_MAX, "net/ipv4/conf/%s/%s", bridge,
+		 of_bridge[nth]);
 }
 
 static int
@@ -229,32 +225,58 @@ egress_repair_sysctls(const struct egress *g, struct err *e)
 	return 0;
 }
 
-static bool
-answers_arp_for_routes(const char *bridge)
+/* More addresses would show in scripts that read the bridge's address, and
+ * could be promoted in its place. So these are only routes. */
+void
+egress_keep_relay_sources(struct nl *nl, const struct egress *g, int link)
 {
-	char path[NL_PATH_MAX];
+	const struct subnet sources[] = {
+		{ GATE_PUBLIC_SOURCE, 32 },
+		{ egress_private_source(g), 32 },
+	};
+	struct err ignored; /* mostly, they exist */
 
-	snprintf(path, sizeof(path), "net/ipv4/conf/%s/arp_ignore", bridge);
-	return sysctl_is(path, "0") &&
-	       sysctl_is("net/ipv4/conf/all/arp_ignore", "0");
+	for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+		const struct route r = { subnet_net(&sources[i]), .link = link,
+					 .table = RT_TABLE_LOCAL,
+					 .type = RTN_LOCAL };
+
+		if (sources[i].address != g->subnet.address + 1)
+			(void)route_add(nl, &r, &ignored);
+	}
 }
 
-/* A second address would show in scripts that read the bridge's address, and
- * could be promoted in its place. So this is only a route. */
-void
-egress_keep_relay_source(struct nl *nl, const struct egress *g, int link)
+/* A tiny subnet has no gates, so no proxy, and no address to spare. */
+uint32_t
+egress_private_source(const struct egress *g)
 {
-	const struct subnet source = { gate_relay_source(g->subnet.address),
-				       32 };
-	const struct route r = { subnet_net(&source), .link = link,
-				 .table = RT_TABLE_LOCAL, .type = RTN_LOCAL };
-	struct err ignored; /* mostly, nothing has to change */
+	return g->subnet.bits < GATE_BITS - 1
+		       ? gate_private_source(g->subnet.address, g->subnet.bits)
+		       : g->subnet.address + 1;
+}
 
-	if (g->subnet.bits == GATE_EGRESS_BITS &&
-	    answers_arp_for_routes(g->name))
-		(void)route_add(nl, &r, &ignored);
-	else
-		(void)route_delete(nl, &r, &ignored);
+static bool
+keep_link(void *ctx, const struct link *l)
+{
+	struct egress_links *links = ctx;
+
+	if (egress_is_task(l->name) && l->master != 0 && !l->learns)
+		return true;
+	links->v = mem_grow(links->v, links->count, &links->cap, sizeof(*l));
+	links->v[links->count++] = *l;
+	return links->count < USED_MAX;
+}
+
+int
+egress_list_links(struct nl *nl, struct egress_links *ret, struct err *e)
+{
+	return link_each(nl, keep_link, ret, e);
+}
+
+void
+egress_links_fini(struct egress_links *links)
+{
+	mem_free(links->v);
 }
 
 /* Another process may do the same concurrently, so existing objects are
@@ -282,18 +304,22 @@ make_bridge(struct nl *nl, const char *name, const struct subnet *gateway,
 /* Creates the table before setting the sysctls, so that route_localnet exposes
  * nothing. */
 static int
-make_rest(struct nl *nl, const struct egress *g, int link, struct err *e)
+make_rest(struct nl *nl, struct egress *g, int link, struct err *e)
 {
+	owned(egress_links_fini) struct egress_links links = { 0 };
 	int code = egress_make_table(g, e);
 
-	if (code == 0)
-		code = set_sysctls(g->name, e);
-	if (code == 0) /* or the repair reports it */
+	code = code ?: set_sysctls(g->name, e);
+	code = code ?: egress_list_links(nl, &links, e);
+	code = code ?: egress_keep_forwarding(g, &links, e);
+	if (code == 0) { /* the repair reports failures of these two */
 		(void)egress_repair_docker(g, e);
+		(void)egress_keep_isolation(nl, g, &links, e);
+	}
 	if (code == 0)
 		code = link_up(nl, link, e);
 	if (code == 0)
-		egress_keep_relay_source(nl, g, link);
+		egress_keep_relay_sources(nl, g, link);
 	return code;
 }
 
@@ -417,6 +443,7 @@ int
 egress_remove(struct egress *g, struct err *e)
 {
 	owned(nl_closep) struct nl *nl = NULL;
+	owned(egress_links_fini) struct egress_links links = { 0 };
 	struct nft *n = nft_new(g->table, NFT_BASE_BYTES);
 	char timeouts[TABLE_MAX];
 	int code;
@@ -435,6 +462,9 @@ egress_remove(struct egress *g, struct err *e)
 		code = link_delete(nl, g->name, e);
 	if (code == -ENODEV)
 		code = 0;
+	code = code ?: egress_list_links(nl, &links, e);
+	code = code ?: egress_keep_forwarding(g, &links, e);
+	code = code ?: egress_remove_isolation(g, e);
 	/* Remove the table last: it protects whatever is left until then. */
 	nft_table_drop(n);
 	if (code == 0)

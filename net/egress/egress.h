@@ -26,7 +26,9 @@ void egress_name(const char *run, char ret[EGRESS_NAME_MAX]);
  *   from the first /20 of 172.20.0.0/14 and 10.200.0.0/13 that overlaps no
  *   address or route of this host. The search begins at the subnet "first" (may
  *   be NULL), and wraps around;
- * - a local route for gate_relay_source(), and ip_forward;
+ * - local routes for the relay's source addresses (core/overlay/gate.h);
+ * - forwarding from and to the bridge (forwarding.c);
+ * - the isolation of tasks from each other (isolate.c);
  * - the table "swarm_NAME": masquerading, forwarding, port maps;
  * - two rules in the chain DOCKER-USER, if Docker has created that chain.
  *

@@ -46,8 +46,9 @@ struct egress {
 	/* Ports in use by other programs; without callers. */
 	struct held_port *lost;
 	size_t lost_count, lost_cap;
-	struct nl *refusal;    /* owns the table of refuse.c; or NULL */
-	uint64_t refused_hash; /* of the ports in that table */
+	struct nl *refusal;	  /* owns the table of refuse.c; or NULL */
+	uint64_t refused_hash;	  /* of the ports in that table */
+	uint64_t forwarding_hash; /* of the devices in forwarding.c's table */
 };
 
 /* How many rules egress_write_table() has written, and how many ports are in
@@ -56,6 +57,33 @@ void egress_expect(const struct egress *g, size_t *ret_rules,
 		   size_t *ret_ports);
 
 bool egress_same_limits(const struct held_port *x, const struct held_port *y);
+
+/* The bridge of /run/swarm, and the prefix of all others. */
+#define EGRESS_DEFAULT_NAME "swarm0"
+#define EGRESS_OTHER_PREFIX "swarm-"
+#define EGRESS_TASK_PREFIX "sw" /* of a task's port on the bridge */
+
+/* The host's devices, without the tasks' ports that are isolated. */
+struct egress_links {
+	struct link *v;
+	size_t count, cap;
+};
+int egress_list_links(struct nl *nl, struct egress_links *ret, struct err *e);
+void egress_links_fini(struct egress_links *links);
+
+/* Makes the host forward the tasks' packets, and no others that it did not
+ * forward before. Undoes that if no daemon's bridge is among the links. */
+int egress_keep_forwarding(struct egress *g, const struct egress_links *links,
+			   struct err *e);
+
+/* Sets up a new port of the bridge with this index, or of one of its annexes.
+ */
+int egress_isolate(struct nl *nl, int bridge, int port, struct err *e);
+/* Sets up the remaining ports, and creates the tables that isolate tasks.
+ * Returns EGRESS_RESTORED if a table was missing. */
+int egress_keep_isolation(struct nl *nl, const struct egress *g,
+			  const struct egress_links *links, struct err *e);
+int egress_remove_isolation(const struct egress *g, struct err *e);
 
 bool egress_is_task(const char *link_name);
 /*
@@ -93,9 +121,10 @@ int egress_write_table(const struct egress *g, const struct held_port *ports,
  * them. */
 int egress_repair_docker(const struct egress *g, struct err *e);
 
-/* Makes gate_relay_source() local on the bridge link, if tasks can reach it
- * there. Otherwise removes it. */
-void egress_keep_relay_source(struct nl *nl, const struct egress *g, int link);
+/* Returns the address that tasks see when a task calls a published port. */
+uint32_t egress_private_source(const struct egress *g);
+/* Makes the relay's source addresses local on the bridge link. */
+void egress_keep_relay_sources(struct nl *nl, const struct egress *g, int link);
 
 /* Returns EGRESS_SET_SYSCTLS if a kernel setting had been turned off. */
 int egress_repair_sysctls(const struct egress *g, struct err *e);

@@ -35,11 +35,9 @@ struct ports {
 	size_t count, cap;
 };
 
-static bool
-see_link(void *ctx, const struct link *l)
+static void
+see_link(struct ports *p, const struct link *l)
 {
-	struct ports *p = ctx;
-
 	if (l->kind == LINK_BRIDGE && str_eq(l->name, p->bridge)) {
 		p->index = l->index;
 		p->up = l->up;
@@ -50,7 +48,6 @@ see_link(void *ctx, const struct link *l)
 				    sizeof(*p->loose));
 		p->loose[p->count++] = l->index;
 	}
-	return true;
 }
 
 struct gateway {
@@ -96,6 +93,8 @@ plug_again(const struct ports *p, struct err *e)
 		if (code == 0)
 			code = link_hairpin(p->nl, p->loose[i], e);
 		if (code == 0)
+			code = egress_isolate(p->nl, p->index, p->loose[i], e);
+		if (code == 0)
 			code = link_up(p->nl, p->loose[i], e);
 		if (code == -ENODEV)
 			code = 0; /* the task has ended */
@@ -105,19 +104,22 @@ plug_again(const struct ports *p, struct err *e)
 
 /* Returns 1 if something was missing. */
 static int
-repair_bridge(struct egress *g, struct ports *p, struct err *e)
+repair_bridge(struct egress *g, struct ports *p,
+	      const struct egress_links *links, struct err *e)
 {
 	struct gateway gateway = { 0 };
-	int code = link_each(p->nl, see_link, p, e);
+	int code = 0;
 
+	for (size_t i = 0; i < links->count; i++)
+		see_link(p, &links->v[i]);
 	gateway.link = p->index;
-	if (code == 0 && p->index != 0)
+	if (p->index != 0)
 		code = addr_each(p->nl, see_addr, &gateway, e);
 	if (code < 0)
 		return code;
 	if (p->index != 0 && p->up && gateway.there && p->count == 0) {
-		egress_keep_relay_source(p->nl, g, p->index);
-		return 0;
+		egress_keep_relay_sources(p->nl, g, p->index);
+		return egress_keep_forwarding(g, links, e);
 	}
 	code = egress_restore(g, e);
 	if (code < 0)
@@ -190,22 +192,25 @@ repair_table(const struct egress *g, struct err *e)
 int
 egress_repair(struct egress *g, struct err *e)
 {
+	owned(egress_links_fini) struct egress_links links = { 0 };
+	owned(nl_closep) struct nl *nl = NULL;
 	struct ports p = { .bridge = g->name };
-	int bridge, table, docker, sysctls;
+	int bridge, table, docker, sysctls, isolation;
 
 	if (g->removed)
 		return 0;
-	bridge = nl_open(NETLINK_ROUTE, &p.nl, e);
-	if (bridge == 0)
-		bridge = repair_bridge(g, &p, e);
-	nl_close(p.nl);
+	bridge = nl_open(NETLINK_ROUTE, &nl, e);
+	p.nl = nl;
+	bridge = bridge ?: egress_list_links(nl, &links, e);
+	bridge = bridge ?: repair_bridge(g, &p, &links, e);
 	mem_free(p.loose);
-	if (bridge < 0)
-		return bridge;
-	table = repair_table(g, e);
+	table = bridge < 0 ? bridge : repair_table(g, e);
 	docker = table < 0 ? table : egress_repair_docker(g, e);
 	sysctls = docker < 0 ? docker : egress_repair_sysctls(g, e);
-	return sysctls < 0 ? sysctls : bridge | table | docker | sysctls;
+	isolation =
+		sysctls < 0 ? sysctls : egress_keep_isolation(nl, g, &links, e);
+	return isolation < 0 ? isolation
+			     : bridge | table | docker | sysctls | isolation;
 }
 
 /* ---- the watch ------------------------------------------------------- */

@@ -31,7 +31,7 @@ const struct egress_protocol egress_protocols[EGRESS_PROTOCOLS] = {
 
 #define MAP_MAX 32
 #define RULE_BYTES 1024 /* upper limit of a map or a rule in a request */
-#define RULES 16 /* that put_table() writes for the ports without limits */
+#define RULES 18 /* that put_table() writes for the ports without limits */
 
 struct table_ports {
 	const struct held_port *v;
@@ -180,7 +180,7 @@ dnat_rules(struct nft *n, struct table_ports all)
 }
 
 /*
- * route_localnet would let tasks reach 127.0.0.0/8 of the host: drop that. With
+ * route_localnet would let tasks send to and from 127.0.0.0/8: drop that. With
  * br_netfilter, these chains see bridged packets on an annex, too; translating
  * them there would prevent their translation when they are routed.
  */
@@ -196,6 +196,11 @@ raw_rules(const struct egress *g, struct nft *n)
 	nft_rule(n, "raw");
 	nft_in_link(n, g->name);
 	nft_destination(n, LOOPBACK, LOOPBACK_BITS);
+	nft_drop(n);
+	nft_rule_end(n);
+	nft_rule(n, "raw");
+	nft_in_link(n, g->name);
+	nft_source(n, LOOPBACK, LOOPBACK_BITS);
 	nft_drop(n);
 	nft_rule_end(n);
 	nft_rule(n, "raw");
@@ -222,13 +227,18 @@ masquerade_rules(const struct egress *g, struct nft *n)
 	nft_source(n, LOOPBACK, LOOPBACK_BITS);
 	nft_masquerade(n);
 	nft_rule_end(n);
+	/* from this host's own address on the bridge */
+	nft_rule(n, "postrouting");
+	nft_source(n, g->subnet.address + 1, 32);
+	nft_accept(n);
+	nft_rule_end(n);
 	/* from a task to itself or another task through a host port: the answer
-	 * must come back through this host */
+	 * must come back through this host, whose own address the proxy has */
 	nft_rule(n, "postrouting");
 	nft_out_link(n, g->name);
 	nft_source(n, g->subnet.address, g->subnet.bits);
 	nft_conntrack_status(n, IPS_DST_NAT);
-	nft_masquerade(n);
+	nft_snat(n, egress_private_source(g));
 	nft_rule_end(n);
 }
 
@@ -252,7 +262,7 @@ clamp_rules(const struct egress *g, struct nft *n)
 
 /*
  * Forwards to tasks only what is published or answers a task. Enabling
- * ip_forward must not expose tasks to the host's neighbours, nor to each other:
+ * forwarding must not expose tasks to the host's neighbours, nor to each other:
  * tasks without a common network are still on this bridge.
  */
 static void

@@ -76,13 +76,21 @@ read_vxlan(const struct nlattr *info, struct link *l)
 		l->vxlan.proxy = on != 0;
 }
 
+static bool
+has_port_flag(const struct nlattr *info, uint16_t flag)
+{
+	const struct nlattr *port = nl_attr_in(info, IFLA_INFO_SLAVE_DATA);
+	uint8_t on = 0;
+
+	return nl_get_u8(nl_attr_in(port, flag), &on) && on != 0;
+}
+
 static void
 read_rest(const struct nlmsghdr *h, struct link *l)
 {
 	const size_t extra = sizeof(struct ifinfomsg);
 	const struct nlattr *mac = nl_attr(h, extra, IFLA_ADDRESS);
 	const struct nlattr *info = nl_attr(h, extra, IFLA_LINKINFO);
-	uint8_t on = 0;
 	uint32_t v;
 
 	if (nl_get_u32(nl_attr(h, extra, IFLA_MASTER), &v))
@@ -96,11 +104,8 @@ read_rest(const struct nlmsghdr *h, struct link *l)
 	if (mac && mnl_attr_get_payload_len(mac) == MAC_LEN)
 		memcpy(l->mac, mnl_attr_get_payload(mac), MAC_LEN);
 	l->kind = kind_of(info);
-	l->isolated =
-		nl_get_u8(nl_attr_in(nl_attr_in(info, IFLA_INFO_SLAVE_DATA),
-				     IFLA_BRPORT_ISOLATED),
-			  &on) &&
-		on != 0;
+	l->isolated = has_port_flag(info, IFLA_BRPORT_ISOLATED);
+	l->learns = has_port_flag(info, IFLA_BRPORT_LEARNING);
 	if (l->kind == LINK_VXLAN)
 		read_vxlan(info, l);
 }
@@ -147,22 +152,23 @@ keep_link(void *ctx, const struct nlmsghdr *h)
 	return !link_from_message(h, ctx);
 }
 
-/* Looks up a device by index or, if that is 0, by name. */
-static int
-get_link(struct nl *nl, int index, const char *name, struct link *ret,
-	 struct err *e)
+static struct nl_request *
+get_request(struct nl_room *room, int index)
 {
 	const struct ifinfomsg ifi = { .ifi_index = index };
-	struct link found = { 0 };
-	struct nl_room room;
-	struct nl_request *q = nl_room_begin(&room);
-	int code;
+	struct nl_request *q = nl_room_begin(room);
 
 	nl_type(q, RTM_GETLINK, 0);
 	nl_extra(q, &ifi, sizeof(ifi));
-	if (index == 0)
-		put_name(q, name);
-	code = nl_dump(nl, q, keep_link, &found, e);
+	return q;
+}
+
+static int
+get_link(struct nl *nl, struct nl_request *q, struct link *ret, struct err *e)
+{
+	struct link found = { 0 };
+	const int code = nl_dump(nl, q, keep_link, &found, e);
+
 	if (code < 0)
 		return code;
 	if (found.index == 0)
@@ -174,8 +180,12 @@ get_link(struct nl *nl, int index, const char *name, struct link *ret,
 int
 link_get(struct nl *nl, const char *name, struct link *ret, struct err *e)
 {
-	int code = get_link(nl, 0, name, ret, e);
+	struct nl_room room;
+	struct nl_request *q = get_request(&room, 0);
+	int code;
 
+	put_name(q, name);
+	code = get_link(nl, q, ret, e);
 	if (code < 0)
 		return err_wrap(e, code, "Cannot find the link %s", name);
 	return 0;
@@ -184,12 +194,29 @@ link_get(struct nl *nl, const char *name, struct link *ret, struct err *e)
 int
 link_get_index(struct nl *nl, int index, struct link *ret, struct err *e)
 {
+	struct nl_room room;
 	int code;
 
 	check(index > 0);
-	code = get_link(nl, index, NULL, ret, e);
+	code = get_link(nl, get_request(&room, index), ret, e);
 	if (code < 0)
 		return err_wrap(e, code, "Cannot find link %d", index);
+	return 0;
+}
+
+/* Older kernels omit iflink if both ends have the same index. */
+int
+link_get_peer(struct nl *nl, const struct link *l, struct link *ret,
+	      struct err *e)
+{
+	struct nl_room room;
+	struct nl_request *q = get_request(&room, l->iflink ?: l->index);
+	int code;
+
+	nl_put_u32(q, IFLA_TARGET_NETNSID, (uint32_t)l->netnsid);
+	code = get_link(nl, q, ret, e);
+	if (code < 0)
+		return err_wrap(e, code, "Cannot find the peer of %s", l->name);
 	return 0;
 }
 

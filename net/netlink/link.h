@@ -41,7 +41,7 @@ struct link {
 	bool running; /* up, and with a carrier */
 	bool has_arp; /* Ethernet that resolves its neighbours */
 	bool loopback;
-	bool isolated; /* as a bridge port; see port.h */
+	bool isolated, learns; /* as a bridge port; see port.h */
 	char name[LINK_NAME_MAX];
 	/* empty if there is none or it is too long */
 	char alias[LINK_ALIAS_MAX];
@@ -71,6 +71,9 @@ struct link {
 int link_find(struct nl *nl, const char *name, struct err *e);
 int link_get(struct nl *nl, const char *name, struct link *ret, struct err *e);
 int link_get_index(struct nl *nl, int index, struct link *ret, struct err *e);
+/* Reads the other end of a veth pair, which must be in another namespace. */
+int link_get_peer(struct nl *nl, const struct link *l, struct link *ret,
+		  struct err *e);
 /* Calls each() for every device until it returns false. */
 int link_each(struct nl *nl, bool (*each)(void *ctx, const struct link *l),
 	      void *ctx, struct err *e);

@@ -56,6 +56,15 @@ port_isolate(struct nl *nl, int index, struct err *e)
 }
 
 int
+port_mute(struct nl *nl, int index, struct err *e)
+{
+	static const struct flag flags[] = { { IFLA_BRPORT_BCAST_FLOOD, 0 },
+					     { IFLA_BRPORT_MCAST_FLOOD, 0 } };
+
+	return set_flags(nl, index, flags, ARRAY_LEN(flags), e);
+}
+
+int
 port_mac_set(struct nl *nl, const struct port_mac *p, struct err *e)
 {
 	const struct ndmsg head = { .ndm_family = AF_BRIDGE,

@@ -13,6 +13,10 @@ int port_quiet(struct nl *nl, int index, bool floods, struct err *e);
 /* Isolates a port: the bridge forwards nothing between two isolated ports. */
 int port_isolate(struct nl *nl, int index, struct err *e);
 
+/* Lets broadcasts and multicasts leave through a port only if this host has
+ * sent them. */
+int port_mute(struct nl *nl, int index, struct err *e);
+
 /* The bridge sends frames to this MAC address through this port only. */
 struct port_mac {
 	int link;

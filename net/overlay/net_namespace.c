@@ -12,6 +12,7 @@
 #include "core/base/mem.h"
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/overlay/gate.h"
 #include "net/netlink/addr.h"
 #include "net/netlink/ethtool.h"
 #include "net/netlink/inet.h"
@@ -285,6 +286,23 @@ is_plugged(const struct spaces *s)
 	       l.master == link_find(s->host, s->bridge, &ignored);
 }
 
+/* The host would not answer ARP requests for gate_private_source() if it has
+ * set arp_ignore, so replies to that address are routed. */
+static int
+route_private_source(const struct space *x, const struct fact *f, int leg,
+		     struct err *e)
+{
+	const uint32_t subnet = f->value.leg & subnet_mask(f->value.leg_bits);
+	const struct subnet to = {
+		gate_private_source(subnet, f->value.leg_bits), 32
+	};
+	const struct route route = { subnet_net(&to), nl_ip_v4(subnet + 1),
+				     .link = leg };
+	const int r = route_add(x->nl, &route, e);
+
+	return r == -EEXIST ? 0 : r;
+}
+
 /* If the link does not lead out, it is reported as missing. */
 static int
 read_leg(const struct spaces *s, struct reading *k, struct err *e)
@@ -295,6 +313,8 @@ read_leg(const struct spaces *s, struct reading *k, struct err *e)
 		r = route_each(k->x->nl, read_route, k, e);
 	if (r == 0 && k->leg != 0 && !(k->leads_out && is_plugged(s)))
 		k->f->value.leg = k->f->value.leg_bits = 0;
+	if (r == 0 && k->f->value.leg != 0) /* it may predate that route */
+		r = route_private_source(k->x, k->f, k->leg, e);
 	return r;
 }
 
@@ -530,7 +550,8 @@ make_leg(struct spaces *s, struct space *x, const struct fact *f, struct err *e)
 		return r;
 	route.via = nl_ip_v4((f->value.leg & mask) + 1);
 	route.link = a.link;
-	return route_replace(x->nl, &route, e);
+	r = route_replace(x->nl, &route, e);
+	return r ?: route_private_source(x, f, a.link, e);
 }
 
 static bool

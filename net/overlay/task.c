@@ -155,6 +155,25 @@ add_last_resort(struct nl *nl, int link, struct err *e)
 	return route_replace(nl, &route, e);
 }
 
+/* Multicasts and broadcasts stay in the task's first network, as under Compose.
+ * They would otherwise take the default route, where no task receives them. */
+static int
+add_group_routes(struct nl *nl, int link, unsigned nth, struct err *e)
+{
+	static const struct subnet groups[] = { { INADDR_UNSPEC_GROUP, 4 },
+						{ INADDR_BROADCAST, 32 } };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(groups); i++) {
+		const struct route route = { subnet_net(&groups[i]),
+					     .link = link,
+					     .priority = LAST_RESORT + nth };
+
+		r = route_replace(nl, &route, e);
+	}
+	return r;
+}
+
 /* Sets the address last: if the daemon ends before, the next one finds it
  * missing and starts again. */
 static int
@@ -176,6 +195,8 @@ set_up_inside(const struct space *x, const struct fact *f, int netns_fd,
 		r = link_up(nl, a.link, e);
 	if (r == 0 && x->ingress)
 		r = add_last_resort(nl, a.link, e);
+	if (r == 0 && !x->ingress && f->value.nth != FACT_GUEST)
+		r = add_group_routes(nl, a.link, f->value.nth, e);
 	if (r < 0)
 		return r;
 	if (x->ingress)

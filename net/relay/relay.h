@@ -4,7 +4,7 @@
  * [::] and forwards them. It connects to the task with the client's own address
  * as source. If the task does not listen on IPv6, it connects over IPv4
  * instead, through the same address translation as for IPv4 clients, and the
- * task sees an address of this host (gate_relay_source()).
+ * task sees a substitute address (core/overlay/gate.h).
  *
  * The process, "swarm relay RUN/relay", is separate from the daemon so that it
  * keeps running when the daemon stops, as tasks do. It reads its configuration

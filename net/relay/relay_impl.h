@@ -126,11 +126,12 @@ int relay_serve(const char *dir); /* returns when nothing is left to do */
 /* Stops accepting for a moment, because file descriptors ran out. */
 void relay_pause(struct relay_port *p);
 bool relay_allows(const struct relay_port *p, const struct in6_addr *caller);
-/* Returns whether a client that has called the address at must not get the
- * host's address, because it is another host and the proxy has that address. */
-bool relay_sets_apart(const struct relay_server *r,
-		      const struct in6_addr *client, const struct in6_addr *at);
-int relay_dial(const struct relay_goal *g, int type, bool is_apart);
+/* Returns the IPv4 address that a task sees for a client that has called the
+ * address at: one of gate.h, or 0 for the host's own. */
+uint32_t relay_source(const struct relay_port *p, const struct in6_addr *client,
+		      const struct in6_addr *at);
+/* Connects over IPv4. Returns the socket, or -errno. */
+int relay_dial(const struct relay_goal *g, int type, uint32_t source);
 /* Connects with the client's own address as source and returns the chosen task,
  * or -1 if that is impossible. The task may still refuse the connection or not
  * answer. */

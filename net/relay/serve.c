@@ -13,6 +13,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "core/overlay/gate.h"
 #include "net/relay/relay_impl.h"
 
@@ -22,57 +23,68 @@
 #define RETRY_MIN_S .02
 #define RETRY_MAX_S 5.
 
-bool
-relay_sets_apart(const struct relay_server *r, const struct in6_addr *client,
-		 const struct in6_addr *at)
+uint32_t
+relay_source(const struct relay_port *p, const struct in6_addr *client,
+	     const struct in6_addr *at)
 {
-	return r->settings.has_host_proxy && !IN6_IS_ADDR_LOOPBACK(client) &&
-	       !IN6_ARE_ADDR_EQUAL(client, at);
+	struct ip ip;
+
+	if (IN6_IS_ADDR_LOOPBACK(client) || IN6_ARE_ADDR_EQUAL(client, at))
+		return INADDR_ANY;
+	memcpy(ip.b, client, sizeof(ip.b));
+	if (ip_is_public(&ip))
+		return GATE_PUBLIC_SOURCE;
+	if (p->r->settings.has_host_proxy)
+		return gate_private_source(p->goal.address, GATE_EGRESS_BITS);
+	return INADDR_ANY;
 }
 
-/* If this fails, the source is the bridge's address. The port is left to
- * connect(), which can use it again for each destination. */
-static void
-use_own_source(int fd, const struct relay_goal *g)
+/* The port is left to connect(), which can use it again for each
+ * destination. */
+static bool
+bind_source(int fd, uint32_t source)
 {
-	const struct sockaddr_in from = {
-		.sin_family = AF_INET,
-		.sin_addr = { htonl(gate_relay_source(g->address)) }
-	};
+	const struct sockaddr_in from = { .sin_family = AF_INET,
+					  .sin_addr = { htonl(source) } };
 	const int on = 1;
 
 	(void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on,
 			 sizeof(on));
-	(void)bind(fd, (const struct sockaddr *)&from, sizeof(from));
+	return bind(fd, (const struct sockaddr *)&from, sizeof(from)) == 0;
 }
 
 static int
-dial(const struct relay_goal *g, int type, bool is_apart)
+dial(const struct relay_goal *g, int type, uint32_t source)
 {
 	const struct sockaddr_in to = { .sin_family = AF_INET,
 					.sin_port = htons(g->target),
 					.sin_addr = { htonl(g->address) } };
 	int fd = socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int code;
 
 	if (fd < 0)
-		return -1;
-	if (is_apart)
-		use_own_source(fd, g);
-	if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ||
-	    errno == EINPROGRESS)
+		return -errno;
+	if (bind_source(fd, source) &&
+	    (connect(fd, (const struct sockaddr *)&to, sizeof(to)) == 0 ||
+	     errno == EINPROGRESS))
 		return fd;
+	code = -errno;
 	close(fd);
-	return -1;
+	return code;
 }
 
+/* A bridge with another size than GATE_EGRESS_BITS has its private source
+ * elsewhere. With ip_nonlocal_bind, only connect() notices that. A client from
+ * the Internet is refused rather than given the host's address. */
 int
-relay_dial(const struct relay_goal *g, int type, bool is_apart)
+relay_dial(const struct relay_goal *g, int type, uint32_t source)
 {
-	const int fd = dial(g, type, is_apart);
+	const int fd = dial(g, type, source);
 
-	/* With ip_nonlocal_bind, only connect() refuses a missing source. */
-	return fd < 0 && is_apart && errno == ENETUNREACH ? dial(g, type, false)
-							  : fd;
+	if (source == GATE_PUBLIC_SOURCE ||
+	    (fd != -EADDRNOTAVAIL && fd != -ENETUNREACH))
+		return fd;
+	return dial(g, type, INADDR_ANY);
 }
 
 bool

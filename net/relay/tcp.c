@@ -30,7 +30,7 @@ struct conn {
 	struct side client, task;
 	struct door_caller caller;
 	struct relay_goal goal;
-	bool is_apart;
+	uint32_t source; /* see relay_source() */
 	/* with the client's address; zeros if connected over IPv4 */
 	struct relay_task called;
 	ev_timer timeout; /* runs while connecting with the client's address */
@@ -138,7 +138,7 @@ init_side(struct conn *c, struct side *s, int fd)
 static bool
 call_again(struct conn *c)
 {
-	int fd = relay_dial(&c->goal, SOCK_STREAM, c->is_apart);
+	int fd = relay_dial(&c->goal, SOCK_STREAM, c->source);
 
 	ev_timer_stop(c->r->loop, &c->timeout);
 	if (fd < 0)
@@ -217,7 +217,7 @@ call_task(struct conn *c, const struct in6_addr *client)
 		ev_timer_start(c->r->loop, &c->timeout);
 	} else {
 		c->called = (struct relay_task){ 0 };
-		fd = relay_dial(&c->goal, SOCK_STREAM, c->is_apart);
+		fd = relay_dial(&c->goal, SOCK_STREAM, c->source);
 	}
 	if (fd < 0)
 		return false;
@@ -226,16 +226,15 @@ call_task(struct conn *c, const struct in6_addr *client)
 	return true;
 }
 
-static bool
-is_set_apart(const struct relay_server *r, int fd,
-	     const struct in6_addr *client)
+static uint32_t
+source_of(const struct relay_port *p, int fd, const struct in6_addr *client)
 {
 	struct sockaddr_in6 at = { 0 };
 	socklen_t len = sizeof(at);
 
 	(void)getsockname(fd, (struct sockaddr *)&at,
 			  &len); /* or it is outside */
-	return relay_sets_apart(r, client, &at.sin6_addr);
+	return relay_source(p, client, &at.sin6_addr);
 }
 
 void
@@ -258,7 +257,7 @@ relay_tcp_accept(struct relay_port *p)
 	c = mem_new(sizeof(*c));
 	c->r = p->r;
 	c->goal = p->goal;
-	c->is_apart = is_set_apart(p->r, fd, &client.sin6_addr);
+	c->source = source_of(p, fd, &client.sin6_addr);
 	if (!relay_allows(p, &client.sin6_addr) ||
 	    !door_enter(&p->r->door, &c->caller, fd) ||
 	    !call_task(c, &client.sin6_addr)) {

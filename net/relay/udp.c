@@ -122,9 +122,9 @@ send_first(struct flow *f)
 static void
 call_again(struct flow *f)
 {
-	int fd = relay_dial(&f->p->goal, SOCK_DGRAM,
-			    relay_sets_apart(f->p->r, &f->client.sin6_addr,
-					     &f->at.ipi6_addr));
+	int fd = relay_dial(
+		&f->p->goal, SOCK_DGRAM,
+		relay_source(f->p, &f->client.sin6_addr, &f->at.ipi6_addr));
 
 	end_probe(f);
 	f->as_client = false;
@@ -248,9 +248,9 @@ begin(struct relay_port *p, const struct sockaddr_in6 *client,
 	fd = relay_dial_as(r, &p->goal, &client->sin6_addr, &called);
 	as_client = fd >= 0;
 	if (fd < 0)
-		fd = relay_dial(&p->goal, SOCK_DGRAM,
-				relay_sets_apart(r, &client->sin6_addr,
-						 &at->ipi6_addr));
+		fd = relay_dial(
+			&p->goal, SOCK_DGRAM,
+			relay_source(p, &client->sin6_addr, &at->ipi6_addr));
 	if (fd < 0)
 		return NULL;
 	f = mem_new(sizeof(*f));

@@ -131,33 +131,60 @@ nft_out_link(struct nft *n, const char *name)
 }
 
 void
+nft_out_links(struct nft *n, const char *prefix)
+{
+	meta(n, 0, NFT_META_OIFNAME);
+	compare(n, NFT_CMP_EQ, prefix, strlen(prefix));
+}
+
+void
 nft_not_out_link(struct nft *n, const char *name)
 {
 	link_name(n, NFT_META_OIFNAME, NFT_CMP_NEQ, name);
 }
 
 static void
-match_address(struct nft *n, size_t offset, uint32_t v, unsigned bits)
+match_address(struct nft *n, uint32_t base, size_t offset, uint32_t v,
+	      unsigned bits)
 {
 	uint32_t m = bits == 0 ? 0 : UINT32_MAX << (32 - bits);
 	uint32_t want = htonl(v & m);
 
 	check(bits <= 32);
-	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER, offset, sizeof(want));
+	payload(n, 0, base, offset, sizeof(want));
 	mask(n, htonl(m));
 	compare(n, NFT_CMP_EQ, &want, sizeof(want));
 }
 
 void
+nft_header_in(struct nft *n, size_t offset, uint32_t address, unsigned bits)
+{
+	match_address(n, NFT_PAYLOAD_NETWORK_HEADER, offset, address, bits);
+}
+
+void
+nft_frame_in(struct nft *n, size_t offset, uint32_t address, unsigned bits)
+{
+	match_address(n, NFT_PAYLOAD_LL_HEADER, offset, address, bits);
+}
+
+void
+nft_frame_is(struct nft *n, size_t offset, const void *p, size_t len)
+{
+	payload(n, 0, NFT_PAYLOAD_LL_HEADER, offset, len);
+	compare(n, NFT_CMP_EQ, p, len);
+}
+
+void
 nft_source(struct nft *n, uint32_t address, unsigned bits)
 {
-	match_address(n, offsetof(struct iphdr, saddr), address, bits);
+	nft_header_in(n, offsetof(struct iphdr, saddr), address, bits);
 }
 
 void
 nft_destination(struct nft *n, uint32_t address, unsigned bits)
 {
-	match_address(n, offsetof(struct iphdr, daddr), address, bits);
+	nft_header_in(n, offsetof(struct iphdr, daddr), address, bits);
 }
 
 void
@@ -184,18 +211,30 @@ constant(struct nft *n, uint32_t reg, const void *p, size_t len)
 	expression_end(n, x);
 }
 
-void
-nft_header_set(struct nft *n, size_t offset, const void *p, size_t len)
+static void
+store(struct nft *n, size_t offset, size_t len)
 {
-	struct expression x;
+	struct expression x = expression(n, "payload");
 
-	constant(n, NFT_REG_1, p, len);
-	x = expression(n, "payload");
 	nl_put_be32(&n->q, NFTA_PAYLOAD_SREG, NFT_REG_1);
 	nl_put_be32(&n->q, NFTA_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER);
 	nl_put_be32(&n->q, NFTA_PAYLOAD_OFFSET, (uint32_t)offset);
 	nl_put_be32(&n->q, NFTA_PAYLOAD_LEN, (uint32_t)len);
 	expression_end(n, x);
+}
+
+void
+nft_header_set(struct nft *n, size_t offset, const void *p, size_t len)
+{
+	constant(n, NFT_REG_1, p, len);
+	store(n, offset, len);
+}
+
+void
+nft_header_copy(struct nft *n, size_t to, size_t from, size_t len)
+{
+	payload(n, 0, NFT_PAYLOAD_NETWORK_HEADER, from, len);
+	store(n, to, len);
 }
 
 void
@@ -397,6 +436,20 @@ nft_set_mark(struct nft *n)
 
 	nl_put_be32(&n->q, NFTA_META_KEY, NFT_META_MARK);
 	nl_put_be32(&n->q, NFTA_META_SREG, NFT_REG_1);
+	expression_end(n, x);
+}
+
+void
+nft_snat(struct nft *n, uint32_t address)
+{
+	const uint32_t to = htonl(address);
+	struct expression x;
+
+	constant(n, NFT_REG_1, &to, sizeof(to));
+	x = expression(n, "nat");
+	nl_put_be32(&n->q, NFTA_NAT_TYPE, NFT_NAT_SNAT);
+	nl_put_be32(&n->q, NFTA_NAT_FAMILY, NFPROTO_IPV4);
+	nl_put_be32(&n->q, NFTA_NAT_REG_ADDR_MIN, NFT_REG_1);
 	expression_end(n, x);
 }
 

@@ -145,6 +145,7 @@ void nft_in_link(struct nft *n, const char *name);
 /* matches all names that begin with prefix */
 void nft_in_links(struct nft *n, const char *prefix);
 void nft_out_link(struct nft *n, const char *name);
+void nft_out_links(struct nft *n, const char *prefix);
 void nft_not_out_link(struct nft *n, const char *name);
 void nft_source(struct nft *n, uint32_t address, unsigned bits);
 void nft_destination(struct nft *n, uint32_t address, unsigned bits);
@@ -153,6 +154,14 @@ void nft_destination(struct nft *n, uint32_t address, unsigned bits);
 void nft_header_is(struct nft *n, size_t offset, const void *p, size_t len);
 void nft_header_above(struct nft *n, size_t offset, uint8_t value);
 void nft_header_set(struct nft *n, size_t offset, const void *p, size_t len);
+void nft_header_copy(struct nft *n, size_t to, size_t from, size_t len);
+/* Matches if the four bytes at offset are an address of this subnet. */
+void nft_header_in(struct nft *n, size_t offset, uint32_t address,
+		   unsigned bits);
+/* The same two comparisons for the Ethernet header. */
+void nft_frame_is(struct nft *n, size_t offset, const void *p, size_t len);
+void nft_frame_in(struct nft *n, size_t offset, uint32_t address,
+		  unsigned bits);
 /* Sends a copy of the packet to a neighbour of the table's family. */
 void nft_copy_to(struct nft *n, const struct ip *neighbour, int link);
 void nft_protocol(struct nft *n, uint8_t protocol);
@@ -167,6 +176,7 @@ void nft_tcp_midway(struct nft *n);
  * not match if there is none. */
 void nft_dnat_by_port(struct nft *n, const char *map);
 void nft_masquerade(struct nft *n);
+void nft_snat(struct nft *n, uint32_t address); /* host byte order */
 void nft_accept(struct nft *n);
 void nft_drop(struct nft *n);
 /* bypasses conntrack; in a hook up to priority raw */

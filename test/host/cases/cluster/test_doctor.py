@@ -10,7 +10,7 @@ import net
 from cluster import BRIDGE, NET, Cluster, run
 from node import DEADLINE, check, check_in, long, real_timeouts, wait_for
 
-FORWARDING = "/proc/sys/net/ipv4/ip_forward"
+FORWARDING = "/proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv4/conf/swarm-*/forwarding"
 CHECKS = ("clock", "subnet", "tcp", "gossip", "images", "vxlan", "mtu")
 
 
@@ -99,7 +99,8 @@ def test_each_cause_is_named_and_nothing_else():
         nft(h2, "add table ip filter; add chain ip filter FORWARD { type "
             "filter hook forward priority 0; policy drop; }")
         # The daemon would restore a setting that it can write.
-        h3.inside("sh", "-c", f"echo 0 >/run/off && mount --bind -o ro /run/off {FORWARDING}")
+        h3.inside("sh", "-c", f"echo 0 >/run/off; for f in {FORWARDING}; do "
+                  "mount --bind -o ro /run/off $f; done")
         lines, summary = doctor(h1)
         expect(lines,
                ("vxlan", "no VXLAN packet of h1 reaches h2"),
@@ -122,7 +123,7 @@ def test_each_cause_is_named_and_nothing_else():
             f"{bridge.split(':')[1].strip()} accept")
         for h in c.hosts:
             repair(h)
-        h3.inside("umount", FORWARDING)
+        h3.inside("sh", "-c", "umount " + FORWARDING)
         wait_for("the hosts' own checks have seen the repair",
                  lambda: h1.swarm("problems", "--quiet", ok=None) == "")
         lines, _ = doctor(h1, ok=True)

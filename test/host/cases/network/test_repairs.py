@@ -40,6 +40,7 @@ def test_kernel_settings_are_restored():
         m = c.hosts[0]
         m.create("--name", "who", "-p", "8080:80", "swarm/whoami")
         bridge = m.inside("ip", "-o", "link", "show", "type", "bridge").split(":")[1].strip()
+        m.inside("sysctl", "-w", "net.ipv4.ip_forward=1")  # so that 0 is a change
         check(repairs(m) == [], repairs(m))
         for count, name in enumerate(["ip_forward", f"conf/{bridge}/forwarding",
                                       f"conf/{bridge}/route_localnet"], 1):

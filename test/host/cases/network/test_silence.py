@@ -72,6 +72,7 @@ def a_host_bans_the_leader(s):
 
 @fault(NETWORK, "host-unfit.*HOST.*forward", COMMAND)
 def forwarding_is_switched_off(s):
+    s.web_host().inside("sysctl", "-w", "net.ipv4.ip_forward=1")  # so that 0 is a change
     yield from sysctl(s.web_host(), "net.ipv4.ip_forward", 0)
 
 

@@ -86,6 +86,7 @@ def a_blocklist_has_the_visitors_network(s):
 @fault(SETTINGS, says(HOST, "forward"), COMMAND)
 def one_interface_stops_forwarding(s):
     """net.ipv4.conf.eth0.forwarding is 0 on the host, while ip_forward is still 1."""
+    s.holder().inside("sysctl", "-w", "net.ipv4.ip_forward=1")
     yield from sysctl(s.holder(), "net.ipv4.conf.eth0.forwarding", 0)
 
 

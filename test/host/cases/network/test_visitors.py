@@ -220,5 +220,5 @@ def test_an_upgrade_keeps_the_proxies_address_and_takes_it_from_visitors():
         routes.wait_status(w, URL)
         check(proxies(c) == trusted, (proxies(c), trusted))
         m.inside("sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1")
-        wait_for("the relay avoids an address without ARP",
-                 lambda: source_at("[2001:db8::1]", 8080) == trusted[0])
+        m.inside("ip", "neigh", "flush", "all")
+        check(source_at("[2001:db8::1]", 8080) not in trusted, "with arp_ignore")

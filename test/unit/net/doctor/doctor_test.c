@@ -142,16 +142,23 @@ own_namespace(void)
 
 T(disabled_forwarding_is_found)
 {
+	owned(nl_closep) struct nl *nl = NULL;
 	struct result r;
 	struct err e;
 
 	own_namespace();
+	must(nl_open(NETLINK_ROUTE, &nl, &e), &e);
 	r = diagnose(NULL);
 	EQ(r.kinds[FINDING_NO_FORWARDING], 0);
 	EQ(r.kinds[FINDING_NO_CHECK], 0);
+	must(link_add_bridge(nl, &(struct bridge){ .name = "swarm9" }, &e), &e);
 	must(sysctl_set("net/ipv4/ip_forward", "0", &e), &e);
 	r = diagnose(NULL);
 	EQ(r.kinds[FINDING_NO_FORWARDING], 1);
+	must(sysctl_set("net/ipv4/conf/swarm9/forwarding", "1", &e), &e);
+	r = diagnose(NULL);
+	EQ(r.kinds[FINDING_NO_FORWARDING], 0);
+	must(link_delete(nl, "swarm9", &e), &e);
 	must(sysctl_set("net/ipv4/ip_forward", "1", &e), &e);
 }
 

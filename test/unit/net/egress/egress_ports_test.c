@@ -26,10 +26,10 @@ check_ports(int type, int protocol)
 	EQ_STR(call(NULL, type, "127.0.0.1", 8080), "one 172.20.0.1");
 	EQ_STR(call(NULL, type, "172.20.0.1", 8080), "one 172.20.0.1");
 	EQ_STR(call(NULL, type, "172.20.0.3", 80), "two 172.20.0.1");
-	/* from a task to another task and to itself */
-	EQ_STR(call(&w.one, type, HOST, 8081), "two 172.20.0.1");
-	EQ_STR(call(&w.one, type, HOST, 8080), "one 172.20.0.1");
-	EQ_STR(call(&w.one, type, "172.20.0.1", 8080), "one 172.20.0.1");
+	/* from a task to another task and to itself: not the proxy's address */
+	EQ_STR(call(&w.one, type, HOST, 8081), "two 172.20.15.253");
+	EQ_STR(call(&w.one, type, HOST, 8080), "one 172.20.15.253");
+	EQ_STR(call(&w.one, type, "172.20.0.1", 8080), "one 172.20.15.253");
 }
 
 T(a_host_port_reaches_its_task_from_everywhere)

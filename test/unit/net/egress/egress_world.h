@@ -230,6 +230,8 @@ new_host(void)
 	struct err e;
 
 	t_unshare(CLONE_NEWNET);
+	/* A namespace inherits it from the machine. */
+	must(sysctl_set("net/ipv4/ip_forward", "0", &e), &e);
 	EQ(nl_open(NETLINK_ROUTE, &nl, &e), 0);
 	EQ(link_up(nl, link_find(nl, "lo", &e), &e), 0);
 	nl_close(nl);
@@ -282,6 +284,7 @@ begin(void)
 	struct err e;
 
 	new_host();
+	add_internet();
 	must(egress_open(BRIDGE, NULL, &w.egress, &w.subnet, &e), &e);
 	EQ_STR(w.subnet, "172.20.0.0/20");
 	w.one = new_place();
@@ -292,7 +295,6 @@ begin(void)
 	must(egress_attach(BRIDGE, ID_TWO, w.two.path, "eth0", "172.20.0.3/20",
 			   "172.20.0.1", &e),
 	     &e);
-	add_internet();
 }
 
 static inline void
