@@ -593,6 +593,18 @@ control_amend(struct control *c, struct stack_answer *said)
 }
 
 void
+control_reply_dry_run(struct control *c, const char *body)
+{
+	struct impacts all = { 0 };
+
+	impact_of(c, &all);
+	tx_fini(&c->ret->tx);
+	c->ret->tx = (struct tx){ 0 };
+	control_reply_text(c, body);
+	impact_warn(c, &all);
+}
+
+void
 control_audit(struct control *c, struct stack_answer *said)
 {
 	c->ret->is_amended = true;

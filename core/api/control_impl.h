@@ -103,6 +103,8 @@ void control_propose(struct control *c, int status, const char *body);
  * features amend it once; see struct feature. */
 struct stack_answer;
 void control_amend(struct control *c, struct stack_answer *said);
+/* Drops the transaction, and adds its impacts to the body as warnings. */
+void control_reply_dry_run(struct control *c, const char *body);
 /* Replaces control_amend() for a request that is only queued. */
 void control_audit(struct control *c, struct stack_answer *said);
 

@@ -14,6 +14,7 @@
 #include "core/state/state.h"
 
 struct addressed_orders;
+struct assessment;
 struct checklist_item;
 struct control;
 struct control_handler;
@@ -101,6 +102,9 @@ struct feature {
 	const struct promise *promises;
 	const struct checklist_item *checklist;
 
+	/* Adds the impacts that a request has on data because of the feature;
+	 * see core/api/impact. Its refusals apply to every client. */
+	void (*assess)(struct assessment *w);
 	/* Amends the transaction of any request before it is proposed, or
 	 * refuses the request. said is the response to a request for a whole
 	 * stack, and otherwise NULL. */

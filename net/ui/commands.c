@@ -53,8 +53,8 @@ static const struct {
 	{ "volume backup --on * *", OP_BACKUP_JOB_NEW },
 	{ "volume backups --on * *", OP_BACKUP_JOB_NEW },
 	{ "volume ls --all --format json", OP_SWARM_VOLUMES },
-	{ "volume promote *", OP_VOLUME_PROMOTE },
-	{ "volume promote --dry-run *", OP_VOLUME_PROMOTE },
+	{ "volume promote --accept data:* *", OP_VOLUME_PROMOTE },
+	{ "volume promote --dry-run --accept data:* *", OP_VOLUME_PROMOTE },
 };
 
 /* Returns how many bytes of s a character of a pattern takes; 0: no match. A

@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
+#include "core/manager/feature.h"
 #include "core/model/stack/behavior.h"
 
 #define REPORTED_MAX 100 /* impacts that stop nothing; more are left out */
@@ -34,6 +35,8 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_separation, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_older_copy, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers, FACT, STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_MOVE, impact_of_takeover, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_other_copy, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_layers, HINT,
 	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal, FACT, STOPS_SOME },
@@ -276,6 +279,16 @@ changes_protected(const struct assessment *w)
 	return false;
 }
 
+static void
+ask_features(struct assessment *w)
+{
+	w->kind = IMPACT_DATA;
+	w->is_hint = false;
+	w->is_binding = true;
+	feature_each (f, assess)
+		(*f)->assess(w);
+}
+
 void
 impact_of(const struct control *c, struct impacts *to)
 {
@@ -302,6 +315,7 @@ impact_of(const struct control *c, struct impacts *to)
 				finders[k].find(&w, before, op->object);
 		}
 	check_turn(&w);
+	ask_features(&w);
 	homes_view_end(&w.v, NULL);
 }
 

@@ -36,8 +36,10 @@ answer(struct asked *q)
 	json_put_str(&w, "Message", str_or(q->text, ""));
 	json_put_str(&w, "Move", str_or(q->move, ""));
 	json_close(&w, '}');
-	homes_view_end(&q->v, asked_is_dry(q) ? NULL : &c->ret->tx);
-	if (c->ret->tx.count > 0)
+	homes_view_end(&q->v, &c->ret->tx);
+	if (asked_is_dry(q))
+		control_reply_dry_run(c, buf_cstr(&body));
+	else if (c->ret->tx.count > 0)
 		control_propose(c, 200, buf_cstr(&body));
 	else
 		control_reply_text(c, buf_cstr(&body));

@@ -282,11 +282,9 @@ take_over(struct asked *q, const struct volume_object *o,
 		node_name(l.n), loss, o->name,
 		series_newer_text(&q->v, o, l.as_of, o->epoch, q->c->a),
 		o->hostname);
-	if (asked_is_dry(q))
-		return;
 	m = takeover_begin(&q->v, g, l.n, q->c->env->rand_state);
 	m->asked = true;
-	q->move = m->head.id;
+	q->move = asked_is_dry(q) ? NULL : m->head.id;
 }
 
 static bool

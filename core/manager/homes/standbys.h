@@ -93,6 +93,12 @@ struct standby_look takeover_choose(struct homes_view *v,
 int64_t takeover_loss_ns(const struct homes_view *v,
 			 const struct standby_group *g,
 			 const struct standby_look *l);
+/* Returns whether o's home may still run a task that writes to o after another
+ * copy has replaced it. standby has that copy, or is NULL if it is no standby.
+ */
+bool takeover_may_leave_writer(struct homes_view *v,
+			       const struct volume_object *o,
+			       const struct node_object *standby);
 struct volume_move *takeover_begin(struct homes_view *v,
 				   const struct standby_group *g,
 				   const struct node_object *to,

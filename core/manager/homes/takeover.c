@@ -5,9 +5,11 @@
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
+#include "core/manager/node_grace.h"
 #include "core/model/lineage.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
+#include "core/model/status.h"
 
 #define LOOK_MS 5000 /* while no standby can be used */
 #define DOWN_NS (20 * NS_PER_S)
@@ -141,6 +143,43 @@ takeover_choose(struct homes_view *v, const struct standby_group *g,
 			best = l;
 	}
 	return best;
+}
+
+/* A task that was orphaned or reaped has not been seen to stop, so a service
+ * that should run counts even without a task. */
+static bool
+may_have_task(struct homes_view *v, const struct volume_object *o,
+	      const struct service *s)
+{
+	const struct task_span all = state_tasks_of_node(v->state, o->node_id);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i]->service_id, s->head.id) &&
+		    (all.v[i]->status.state == TASK_ORPHANED ||
+		     !task_state_ended(all.v[i]->status.state)))
+			return true;
+	return s->stopped_at == 0;
+}
+
+/* The leader stops the tasks of a node that it can reach, and a node that has
+ * left has stopped its own. An armed standby waits for the end of its lease. */
+bool
+takeover_may_leave_writer(struct homes_view *v, const struct volume_object *o,
+			  const struct node_object *standby)
+{
+	const struct node_object *home = homes_node(v, o->node_id);
+
+	if (home == NULL || !node_grace_is_silent(home) ||
+	    (standby != NULL &&
+	     standbys_look(v, &(struct volumes){ &o, 1 }, standby).is_armed))
+		return false;
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct service *s = claim_current(v, o, &o->claims.v[i]);
+
+		if (s != NULL && may_have_task(v, o, s))
+			return true;
+	}
+	return false;
 }
 
 struct volume_move *

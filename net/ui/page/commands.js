@@ -44,7 +44,7 @@ async function readSession() {
 /** @param {string} line @param {(text: string) => void} put @param {AbortSignal} signal */
 async function run(line, put, signal) {
 	// The server refuses a name with "%", so no name is cut off or split.
-	const query = line.replace(/[^\w .*/=-]/g, '%').replaceAll(' ', '+');
+	const query = line.replace(/[^\w .*/=:-]/g, '%').replaceAll(' ', '+');
 	// With the page's policy, no-referrer, a browser may send "Origin: null".
 	const answer = await send(`command?${query}`,
 		{ method: 'POST', referrerPolicy: 'strict-origin', signal });
@@ -186,8 +186,8 @@ const ACTIONS = {
 		effect: 'Starts an isolated copy of the stack from its latest backups, checks it, and removes it.' }),
 	// With --on, this could choose a former copy if the volume's host returns.
 	/** @type {ActionOn<Named | Words>} */
-	promote: (v) => ({ verb: 'Promote', title: `Promote the standby of ${v.Name}`, line: `volume promote --dry-run ${v.Name}`,
-		interrupts: true, effect: 'Services switch to the newest standby. Writes that it has not received are lost.' }),
+	promote: (v) => ({ verb: 'Promote', title: `Promote the standby of ${v.Name}`, line: `volume promote --dry-run --accept data:${v.Name} ${v.Name}`,
+		interrupts: true, effect: 'If the volume\'s host is down, power it off first, or it may keep accepting writes. Services switch to the newest standby. Writes that it has not received are lost.' }),
 	/** @type {ActionOn<Words>} */
 	maintain: (r) => ({ verb: 'Begin maintenance', title: `Maintenance of ${siteOf(r)}`, line: `route maintenance on ${siteOf(r)}`,
 		interrupts: true, effect: 'All visitors of this address, and of the paths below it, get a maintenance page with status 503. The tasks keep running.' }),

@@ -119,4 +119,5 @@ def test_a_deployer_changes_its_stack_and_no_host():
             shows(b, "#view", "#")
             b.type("echo $KEY\n")
             shows(b, "#view", MARKER + "-1")
-            refuses(ui, "command?node+drain+h1", "command?volume+promote+shop_data")
+            refuses(ui, "command?node+drain+h1",
+                    "command?volume+promote+--accept+data:shop_data+shop_data")

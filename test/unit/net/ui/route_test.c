@@ -209,6 +209,7 @@ T(other_commands_and_flags_are_refused)
 		"stack+rollback+a",
 		"stack+rollback+--with-data+--to+1.1+a",
 		"volume+promote+--on+h+a",
+		"volume+promote+--accept+data+a",
 		"service+scale+a=",
 		"service+scale+a=-1",
 		"service+scale+a=1+b=1",
