@@ -15,7 +15,6 @@
 #define LABEL_POINT "swarm.point" /* a schedule */
 #define LABEL_POINT_KEEP LABEL_POINT ".keep"
 #define LABEL_POINT_ON_DEPLOY LABEL_POINT ".on-deploy"
-#define POINT_OMITTED "This deployment has no restore point: "
 #define POINTS_MAX 200 /* of one stack */
 /* The managers put this on the services of a preview. It names the source. */
 #define LABEL_PREVIEW "swarm.preview-of"

@@ -88,7 +88,7 @@ amend(struct control *c, struct stack_answer *said)
 	if (c->ret->status < 400)
 		carry_amend(c, said);
 	if (c->ret->status < 400)
-		due_points_before(c, said);
+		deploy_amend(c, said);
 	if (c->ret->status < 400 && c->r->op == OP_STACK_DEPLOY)
 		expiry_renew(c);
 }
@@ -111,11 +111,6 @@ list_references(struct reference_list *l, const void *object)
 
 	references_add_stack(l, p->stack, &p->state);
 }
-
-static const struct finder problems[] = {
-	{ 415, "point-failed", OBJECT_POINT, find_point_failed },
-	{ 0 },
-};
 
 /* Either label is a decision, whatever its value. */
 static bool
@@ -172,8 +167,10 @@ const struct feature point_feature = {
 	.volume_orders = orders,
 	.part = &commit_part,
 	.handlers = point_handlers,
-	.problems = problems,
+	.problems = point_problems,
+	.promises = point_promises,
 	.checklist = checklist,
+	.assess = deploy_assess,
 	.amend = amend,
 	.find_point = data_find_point,
 	.last_entry = last_entry,

@@ -1,8 +1,9 @@
 /*
  * points.h - restore points of stacks (core/model/point.h). This feature takes
- * them on request (take.c) or on schedule (due.c), and fills volumes from them
- * (fill.c): for a rollback (commit.c), a clone, a preview (preview.c), or when
- * a project's folder becomes a volume (carry.c).
+ * them on request (take.c), on schedule (due.c) or before a deployment
+ * (deploy.c), and fills volumes from them (fill.c): for a rollback (commit.c),
+ * a clone, a preview (preview.c), or when a project's folder becomes a volume
+ * (carry.c).
  *
  *  1. While a point is taken, no task of another version of its stack starts.
  *  2. A snapshot is deleted only with its point. A point that a user created,
@@ -93,11 +94,21 @@ const struct why *take_hold(const struct state *state, const struct service *s,
 /* ---- due.c --------------------------------------------------------------- */
 
 void due_points_step(struct controllers *m, struct plan *p);
-void due_points_before(struct control *c, struct stack_answer *said);
+bool due_is_automatic(const struct point *p);
+/* Returns the stack's schedule, or NULL. */
+const char *due_schedule(const struct state *s, const char *stack);
 /* Returns the point that p, once it is ready, would displace, if its snapshots
  * can be given up now for p to refresh; or NULL. */
 const struct point *due_displaced(struct homes_view *v, const struct point *p);
-find_fn find_point_failed;
+
+/* ---- deploy.c, problems.c ------------------------------------------------ */
+
+/* Returns whether the stack's labels ask for a point before a deployment. */
+bool deploy_creates_point(const struct state *state, const char *stack);
+void deploy_assess(struct assessment *w);
+void deploy_amend(struct control *c, struct stack_answer *said);
+extern const struct finder point_problems[];
+extern const struct promise point_promises[];
 
 /* ---- fill.c -------------------------------------------------------------- */
 
@@ -167,6 +178,8 @@ extern const struct control_handler point_handlers[];
  */
 int point_find(struct homes_view *v, const char *stack, const char *name,
 	       const struct point **ret, struct err *e);
+/* Returns the point of the revision that a rollback goes to, or NULL. */
+const struct point *point_for_rollback(struct homes_view *v, const char *stack);
 /* Sets the reply for an error from a function of core/point. */
 void point_refuse(struct control *c, int code, const struct err *e);
 void return_request(struct control *c);

@@ -62,6 +62,20 @@ point_find(struct homes_view *v, const char *stack, const char *name,
 		stack);
 }
 
+const struct point *
+point_for_rollback(struct homes_view *v, const char *stack)
+{
+	const struct stack_entry *good =
+		rollback_target(history_entries(v->state, stack, &v->arena));
+	const struct points all = take_list(v->state, stack, &v->arena);
+
+	for (uint32_t i = all.count; good != NULL && i > 0; i--)
+		if (all.v[i - 1]->phase == POINT_READY &&
+		    all.v[i - 1]->entry == good->number)
+			return all.v[i - 1];
+	return NULL;
+}
+
 /* ---- points -------------------------------------------------------------- */
 
 static struct point

@@ -132,24 +132,20 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 	const struct entries all = history_entries(v->state, stack, a);
 	const struct stack_entry *good = rollback_target(all);
 	const char *why = NULL;
-	const struct point *p;
-	struct err ignored;
+	const struct point *p = point_for_rollback(v, stack);
 
 	if (good == NULL && all.count > 0 &&
 	    all.v[rollback_last_change(all)]->kind == ENTRY_ROLLBACK)
 		return "this is already a rollback; choose another revision "
 		       "with swarm rollback --to";
 	if (good == NULL)
-		return has_data && data_settings(v->state, stack).is_protected
+		return has_data && deploy_creates_point(v->state, stack)
 			       ? "no earlier version to roll back to; the next "
 				 "deployment creates a restore point first"
 			       : "no earlier version to roll back to";
 	if (!has_data)
 		return "swarm rollback";
-	if (point_find(
-		    v, stack,
-		    arena_printf(a, "%llu", (unsigned long long)good->number),
-		    &p, &ignored) < 0)
+	if (p == NULL)
 		return "swarm rollback (data is not restored, because there is "
 		       "no earlier restore point)";
 	for (uint32_t i = 0; why == NULL && i < p->snapshots.count; i++)

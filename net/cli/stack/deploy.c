@@ -337,8 +337,9 @@ await_copies(struct cli *cli, const struct stack_options *o, const char *name,
 {
 	struct copy_wait w = {
 		answer->point,
-		"the deployment was rolled back, because its "
-		"restore point failed",
+		"the deployment was rolled back, because its restore point "
+		"failed (to deploy without one, pass --accept "
+		"data:restore-point)",
 		arena_printf(&cli->arena, "swarm stack ps %s", name),
 		o->is_quiet || o->format != NULL, o->timeout_ns
 	};
@@ -348,7 +349,7 @@ await_copies(struct cli *cli, const struct stack_options *o, const char *name,
 		str_empty(w.id) ? CLI_OK : copy_await_point(cli, &w, &made);
 
 	if (!str_empty(made.err))
-		fprintf(cli->err, POINT_OMITTED "%s\n",
+		fprintf(cli->err, "This deployment has no restore point: %s\n",
 			cli_clean(&cli->arena, made.err));
 	if (made.phase == POINT_READY)
 		stack_put_point(cli, &made);
