@@ -502,6 +502,17 @@ uses_project_paths(const struct project *p, const struct service_spec *s)
 	return false;
 }
 
+static bool
+runs_with_real_paths(const struct project *p)
+{
+	for (uint32_t i = 0; i < p->site.deployed.count; i++)
+		if (str_eq(kvs_get(&p->site.deployed.v[i].spec.labels,
+				   LABEL_PROJECT_PATHS),
+			   PROJECT_PATHS_REAL))
+			return true;
+	return false;
+}
+
 /* "swarm compose" mounts a new project's own paths if it lives on a host of the
  * cluster. The stack keeps that until its file names a level. */
 static bool
@@ -511,14 +522,10 @@ has_real_paths(const struct project *p)
 
 	if (p->c->is_level_given || p->c->level < PROTECT_ON)
 		return false;
-	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
-		const struct service_spec *s = &p->site.deployed.v[i].spec;
-
-		if (str_eq(kvs_get(&s->labels, LABEL_PROJECT_PATHS),
-			   PROJECT_PATHS_REAL))
-			return true;
-		is_new &= !uses_project_paths(p, s);
-	}
+	if (runs_with_real_paths(p))
+		return true;
+	for (uint32_t i = 0; i < p->site.deployed.count; i++)
+		is_new &= !uses_project_paths(p, &p->site.deployed.v[i].spec);
 	return is_new && p->site.mounts_real_paths &&
 	       !str_empty(p->site.node_id) && p->binds.count > 0 &&
 	       !paths_have_volume(p);
@@ -588,6 +595,8 @@ convert_binds(struct convert *c)
 	find_written(&p);
 	p.has_real_paths = has_real_paths(&p);
 	p.level = p.has_real_paths ? PROTECT_OFF : c->level;
+	p.deployed_level =
+		runs_with_real_paths(&p) ? PROTECT_OFF : c->deployed_level;
 	if (convert_paths(&p) < 0 || home_find(&p) < 0)
 		return -EINVAL;
 	for (uint32_t i = 0; i < p.binds.count; i++)

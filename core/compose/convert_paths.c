@@ -178,7 +178,7 @@ may_begin(const struct project *p, const struct tree *t)
 			     "mount its directory");
 	if (sight != SIGHT_FILLED ||
 	    (str_empty(p->site.node_id) && !t->runs_as_folder) ||
-	    (t->runs_as_folder && p->c->level != p->c->deployed_level))
+	    (t->runs_as_folder && p->level != p->deployed_level))
 		return true;
 	return (p->site.gather(p->site.ctx, t->top.path, &filter, &files,
 			       &why) == 0 &&

@@ -48,7 +48,7 @@ struct project {
 	struct site site;
 	bool as_compose;
 	/* The stack's level, or off if it mounts the project's real paths. */
-	enum protect_level level;
+	enum protect_level level, deployed_level;
 	bool has_real_paths;
 	struct strings used_choices; /* of site.choices */
 	const char *folder;	     /* on the client */

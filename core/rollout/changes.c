@@ -5,9 +5,71 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/compose_names.h"
+#include "core/model/disk_space.h"
+#include "core/model/naming.h"
+#include "core/model/point.h"
+#include "core/model/stack/behavior.h"
+#include "core/model/stack/protect.h"
+#include "core/model/text.h"
+
+/* Returns whether s is protected, and writes to a mount of this type whose
+ * source is within the folder. folder may be NULL. */
+static bool
+protects_mount(const struct service_spec *s, int type, const char *folder)
+{
+	const struct container_spec *c = s->task.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+
+		if (m->type == type && !m->read_only &&
+		    (folder == NULL ||
+		     path_is_within(str_or(m->source, ""), folder)))
+			return behavior_has(&s->labels,
+					    BEHAVIOR_CREATES_RESTORE_POINTS);
+	}
+	return false;
+}
+
+static bool
+writes_to_project(const struct service_spec *s)
+{
+	const char *folder = kvs_get(&s->labels, LABEL_PROJECT_FOLDER);
+
+	return folder != NULL && protects_mount(s, MOUNT_BIND, folder);
+}
+
+/* The objects show neither where the data is nor how large it is. */
+static bool
+may_lack_room_for_point(const struct service_spec *s, const struct holdings *h)
+{
+	if (kvs_get(&s->labels, LABEL_POINT_ON_DEPLOY) != NULL ||
+	    !(protects_mount(s, MOUNT_VOLUME, NULL) || writes_to_project(s)))
+		return false;
+	for (size_t i = 0; i < h->nodes.count; i++) {
+		const struct node_object *n = h->nodes.v[i];
+
+		if (disk_level_of_volumes(&n->status) != DISK_FINE)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_unreplicated_folder(const struct service_spec *s, const struct holdings *h)
+{
+	return h->nodes.count > 1 && writes_to_project(s);
+}
 
 /* Each release begins with an empty table. */
 const struct release_change release_changes[] = {
+	{ "a deployment is rejected if its restore point does not fit, and a "
+	  "host's disk is nearly full",
+	  "free disk space, or deploy with --accept data:restore-point",
+	  may_lack_room_for_point, false },
+	{ "a project directory without a standby is reported as a problem",
+	  "set " PROTECT_KEY " in the compose file, and deploy it",
+	  has_unreplicated_folder, false },
 	{ 0 },
 };
 

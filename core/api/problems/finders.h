@@ -95,6 +95,8 @@ const char *problem_standby_advice(const struct search *s,
  */
 const char *problem_moves_to_standbys(const struct search *s,
 				      const struct node_object *home);
+/* folders.c: a part of find_standby_missing() */
+find_fn find_folder_without_standby;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

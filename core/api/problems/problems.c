@@ -354,7 +354,7 @@ control_problem_list(struct control *c)
 	control_list_end(&l);
 }
 
-/* Returns the acknowledgements whose volumes and nodes still exist. */
+/* Returns the acknowledgements whose objects still exist. */
 static struct kvs
 still_needed(const struct state *state, struct arena *a)
 {
@@ -365,7 +365,8 @@ still_needed(const struct state *state, struct arena *a)
 		const char *id = str_or(strchr(all->v[i].key, '/'), "/") + 1;
 
 		if (state_get(state, OBJECT_VOLUME, id) != NULL ||
-		    state_get(state, OBJECT_NODE, id) != NULL)
+		    state_get(state, OBJECT_NODE, id) != NULL ||
+		    state_get(state, OBJECT_POINT, id) != NULL)
 			ret = kvs_with(&ret, a, arena_strdup(a, all->v[i].key),
 				       arena_strdup(a, all->v[i].value));
 	}

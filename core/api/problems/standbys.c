@@ -31,6 +31,25 @@ seconds(const struct search *s, int64_t ns)
 	return arena_strdup(s->a, text);
 }
 
+/* The flag that accepts a second writer comes with its condition. */
+static const char *
+promotion(const struct search *s, const struct volume_object *o,
+	  const struct standby_group *g, const struct node_object *standby)
+{
+	const char *command = arena_printf(s->a, "swarm volume promote %s",
+					   shell_word_show(s->a, o->name));
+
+	for (uint32_t i = 0; i < g->volumes.count; i++)
+		if (takeover_may_leave_writer(s->homes, g->volumes.v[i],
+					      standby))
+			return arena_printf(
+				s->a,
+				", power off %s and run: %s --accept data:%s",
+				node_name(g->cargo.from), command,
+				shell_word_show(s->a, o->name));
+	return arena_printf(s->a, ": %s", command);
+}
+
 const char *
 problem_standby_advice(const struct search *s, const struct volume_object *o,
 		       struct problem *p)
@@ -48,10 +67,10 @@ problem_standby_advice(const struct search *s, const struct volume_object *o,
 	advice = arena_printf(
 		s->a,
 		"to fail over to the standby on %s, losing the last %s of "
-		"writes%s: swarm volume promote %s",
+		"writes%s%s",
 		node_name(l.n), seconds(s, takeover_loss_ns(s->homes, &g, &l)),
 		series_newer_text(s->homes, o, l.as_of, o->epoch, s->a),
-		shell_word_show(s->a, o->name));
+		promotion(s, o, &g, l.n));
 	if (!g.wants.fails_over)
 		return advice;
 	if (takeover_choose(s->homes, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
@@ -103,19 +122,15 @@ is_protected(const struct search *s, const struct volume_object *o,
 	       !homes_is_lost(s->homes, ret->cargo.from);
 }
 
-/* The limits of the level "true" go into the summary, and raise no alarm. */
+/* A standby that only the level asks for may take its time for a first sync
+ * that makes progress. */
 static bool
-is_exempt(const struct standby_group *g, const struct standby_look *l)
+is_starting(const struct standby_group *g, const struct standby_look *l)
 {
-	const enum reason why = failure_reason(l->status.reason, l->status.err);
-
-	if (!g->wants.is_implied)
-		return false;
-	if (why == REASON_NONE)
-		return l->as_of == 0 && !l->status.is_late &&
-		       (!l->status.is_overdue || l->status.done_bytes > 0);
-	return !g->wants.fails_over &&
-	       (why == REASON_PAUSE_TOO_SHORT || why == REASON_NEEDS_ROOM);
+	return g->wants.is_implied && l->as_of == 0 &&
+	       failure_reason(l->status.reason, l->status.err) == REASON_NONE &&
+	       !l->status.is_late &&
+	       (!l->status.is_overdue || l->status.done_bytes > 0);
 }
 
 /* Returns NULL if the standby is recent. */
@@ -135,7 +150,7 @@ fault_of(const struct search *s, const struct standby_group *g,
 	    g->volumes.v[0]->claimed_at != 0 && l->as_of != 0 &&
 	    l->status.err == NULL)
 		return NULL;
-	if (homes_awaits_report(s->homes, l->n->head.id) || is_exempt(g, l) ||
+	if (homes_awaits_report(s->homes, l->n->head.id) || is_starting(g, l) ||
 	    (!l->status.is_overdue &&
 	     age_ns <= 2 * standbys_interval_ns(g, l) + STANDBY_SLACK_NS &&
 	     (!g->wants.fails_over || age_ns <= g->wants.max_loss_ns)))
@@ -167,7 +182,7 @@ count_standbys(const struct search *s, const struct standby_group *g)
 
 		c.count += l.follows;
 		c.recent += l.follows && fault == NULL;
-		c.early += l.follows && fault == NULL && is_exempt(g, &l);
+		c.early += l.follows && fault == NULL && is_starting(g, &l);
 		if (fault != NULL) {
 			c.faulty = l.n;
 			c.fault = fault;
@@ -198,36 +213,56 @@ recently_missed_node(const struct search *s, const struct standby_group *g)
 		       : NULL;
 }
 
-/* A stack with the level "failover" has max-loss to become ready for that,
- * from the creation or the last move of its volume. */
+/* Returns the time since the creation or the last move of o. */
+static int64_t
+settled_ns(const struct search *s, const struct volume_object *o)
+{
+	return s->env->now.wall_ns - (o->news.at > o->head.created_at
+					      ? o->news.at
+					      : o->head.created_at);
+}
+
+/* A stack with the level "failover" has max-loss to become ready for that. */
 static bool
 is_failover_due(const struct search *s, const struct standby_group *g)
 {
 	for (uint32_t i = 0; g->wants.fails_over && i < g->volumes.count; i++) {
 		const struct volume_object *o = g->volumes.v[i];
-		const int64_t since = o->news.at > o->head.created_at
-					      ? o->news.at
-					      : o->head.created_at;
 
 		if (protect_level_of(&o->labels) == PROTECT_FAILOVER &&
-		    s->env->now.wall_ns - since > g->wants.max_loss_ns)
+		    settled_ns(s, o) > g->wants.max_loss_ns)
 			return true;
 	}
 	return false;
 }
 
-/* Only "failover" promises a standby. Hosts may be added after the first
- * deployment. */
+/* A host that has just joined or reconnected has not reported its disk yet. */
 static bool
-may_be_missing(const struct search *s, const struct standby_group *g)
+awaits_host(const struct search *s, const struct standby_group *g)
+{
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE)
+		if (n->status.state != NODE_DOWN && cargo_suits(&g->cargo, n) &&
+		    !homes_has_reported(s->homes, n->head.id))
+			return true;
+	return false;
+}
+
+/* The level asks for a standby once there is a second host. */
+static bool
+may_be_missing(const struct search *s, const struct volume_object *o,
+	       const struct standby_group *g)
 {
 	const char *why;
 
-	return g->wants.is_implied && missed_node(s, g) == NULL &&
-	       !is_failover_due(s, g) &&
-	       (!g->wants.fails_over ||
-		state_count(s->homes->state, OBJECT_NODE) == 1 ||
-		standbys_choose(s->homes, g, &why) != NULL);
+	if (!g->wants.is_implied || missed_node(s, g) != NULL ||
+	    is_failover_due(s, g))
+		return false;
+	if (state_count(s->homes->state, OBJECT_NODE) == 1 ||
+	    standbys_choose(s->homes, g, &why) != NULL)
+		return true;
+	return !g->wants.fails_over &&
+	       (g->cargo.passengers.count == 0 || awaits_host(s, g) ||
+		settled_ns(s, o) < STANDBY_SLACK_NS);
 }
 
 bool
@@ -239,9 +274,9 @@ find_standby_missing(const struct search *s, const void *object,
 	struct census c;
 
 	if (!is_protected(s, object, &g))
-		return false;
+		return find_folder_without_standby(s, object, ret);
 	c = count_standbys(s, &g);
-	if (c.count >= g.wants.standbys || may_be_missing(s, &g))
+	if (c.count >= g.wants.standbys || may_be_missing(s, object, &g))
 		return false;
 	if (standbys_choose(s->homes, &g, &why) != NULL)
 		why = str_or(
@@ -253,11 +288,14 @@ find_standby_missing(const struct search *s, const void *object,
 	ret->cause = arena_printf(s->a, "it has %llu of %llu standbys: %s",
 				  (unsigned long long)c.count,
 				  (unsigned long long)g.wants.standbys, why);
-	ret->remedy =
+	ret->remedy = arena_printf(
+		s->a, "%s, or %s",
 		state_count(s->homes->state, OBJECT_NODE) <= g.wants.standbys
-			? "add a node on which its services can run, or lower "
-			  "the label " LABEL_STANDBY
-			: "fix the cause, or lower the label " LABEL_STANDBY;
+			? "add a node on which its services can run"
+			: "fix the cause",
+		g.wants.is_implied ? "disable replication with the volume "
+				     "label " LABEL_STANDBY "=0"
+				   : "lower the label " LABEL_STANDBY);
 	return true;
 }
 
@@ -544,6 +582,47 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 	return str_or(standbys_no_failover(s->homes, g), why);
 }
 
+/* Returns why no standby of the group could run its tasks, or NULL. */
+static const char *
+why_not_promotable(const struct search *s, const struct standby_group *g)
+{
+	const char *why = NULL;
+
+	state_each (struct node_object, n, s->homes->state, OBJECT_NODE) {
+		if (!standbys_look(s->homes, &g->volumes, n).follows)
+			continue;
+		why = cargo_refusal(s->homes, &g->cargo, n);
+		if (why == NULL || n->maintenance != 0 ||
+		    !homes_has_reported(s->homes, n->head.id))
+			return NULL;
+		why = arena_printf(s->a, "%s has the standby, but %s",
+				   node_name(n), why);
+	}
+	return why;
+}
+
+/* The standby of a service that a bind mount ties to its host only protects the
+ * data. */
+static bool
+find_no_manual_failover(const struct search *s, const struct volume_object *o,
+			const struct standby_group *g, struct problem *ret)
+{
+	const char *why = cargo_fixture(s->homes, &g->cargo) == NULL &&
+					  homes_move_of(s->homes, g->id) == NULL
+				  ? why_not_promotable(s, g)
+				  : NULL;
+
+	if (why == NULL)
+		return false;
+	ret->cause = arena_printf(s->a,
+				  "its tasks could not fail over if %s failed: "
+				  "%s",
+				  o->hostname, why);
+	ret->remedy = "fix the cause, or drain the standby's host so that "
+		      "another host gets the standby";
+	return true;
+}
+
 bool
 find_no_failover(const struct search *s, const void *object,
 		 struct problem *ret)
@@ -553,12 +632,13 @@ find_no_failover(const struct search *s, const void *object,
 	const char *why;
 	struct census c;
 
-	if (!protection_of(&o->labels).fails_over || !is_protected(s, o, &g) ||
-	    g.cargo.passengers.count == 0)
+	if (!is_protected(s, o, &g) || g.cargo.passengers.count == 0)
 		return false;
 	c = count_standbys(s, &g);
 	if (c.recent <= c.early)
 		return false;
+	if (!protection_of(&o->labels).fails_over)
+		return find_no_manual_failover(s, o, &g, ret);
 	why = why_unarmed(s, &g);
 	if (why == NULL && is_failover_due(s, &g) &&
 	    needs_home_for_majority(s, &g))

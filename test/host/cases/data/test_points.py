@@ -174,6 +174,33 @@ def test_without_room_for_its_point_nothing_is_deployed():
 
 
 @long
+@follows("point-lost")
+@real_timeouts
+def test_a_protected_stack_accepts_each_loss_of_its_protection():
+    with Cluster(1, 1) as c:
+        m, home = c.hosts
+        load(c)
+
+        def deploy(version, *flags, **how):
+            spec = {"x-protect": True, "volumes": {"rows": {}},
+                    "services": {"db": service(version, "rows:/d")}}
+            return m.swarm("stack", "deploy", "--detach=false", "-c", "-", *flags, "shop",
+                           stdin=json.dumps(spec).encode(), **how)
+        m.swarm("node", "pause", m.name)
+        deploy(1)
+        m.swarm("node", "activate", m.name)
+        deploy(2)
+        says(m, "s old", "volume", "ls")
+        home.power_off()
+        says(m, "away", "volume", "ls")
+        check_in("--accept data:restore-point", deploy(3, ok=False))
+        check_in("--accept data:shop_rows", m.swarm("volume", "promote", "shop_rows", ok=False))
+        follow(m, "data-away", "promote")
+        m.swarm("node", "rm", home.name)
+        follow(m, "point-lost", "acknowledge")
+
+
+@long
 def test_a_schedule_keeps_its_number_of_points_and_those_by_hand():
     with Cluster(1) as c:
         s = Shop(c)

@@ -23,7 +23,7 @@ RECOVERY_S = 240
 # These wait for a person, or for their next turn.
 WAITING = {"data-failed-over", "update-rolled-back", "update-paused", "drill-failed",
            "point-failed", "backup-failed", "backup-too-old", "backup-of-other-data",
-           "deployment-rolled-back"}
+           "deployment-rolled-back", "point-lost"}
 
 
 def check_loss(s, loss, reported):

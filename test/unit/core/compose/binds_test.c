@@ -6,7 +6,9 @@
 
 #include "core/base/str.h"
 #include "core/model/naming.h"
+#include "core/model/stack/protect.h"
 #include "core/protocol/volume/merge.h"
+#include "core/protocol/volume/seed.h"
 #include "test/t.h"
 
 #define WEB "name: s\nservices:\n  web:\n    image: nginx\n    volumes: "
@@ -269,6 +271,22 @@ T(data_stays_at_the_home_of_the_project)
 	OK(strstr(deploy(&c, "n1", "/clone", WEB "[./big:/d]"),
 		  "/clone/big contains files, but the stack's data is in "
 		  "/moved") != NULL);
+	arena_fini(&c.arena);
+}
+
+T(a_level_converts_real_paths_whatever_their_size)
+{
+	struct client c = { .is_compose = true };
+	struct service_spec *s;
+
+	(void)deploy(&c, "n1", "/p", "x-protect: false\n" WEB "[./big:/d]");
+	s = &c.stack.services.v[0].spec;
+	s->labels = kvs_with(&s->labels, &c.arena, LABEL_PROTECT, "true");
+	s->labels = kvs_with(&s->labels, &c.arena, LABEL_PROJECT_PATHS,
+			     PROJECT_PATHS_REAL);
+	EQ_STR(deploy(&c, "n1", "/p", WEB "[./big:/d]"), "n1:/p /p/big");
+	OK(strstr(deploy(&c, "n1", "/p", "x-protect: true\n" WEB "[./big:/d]"),
+		  "_big.dir") != NULL);
 	arena_fini(&c.arena);
 }
 

@@ -37,6 +37,7 @@
 struct shop_host {
 	char id[8];
 	bool is_down;
+	const char *folder; /* the only path that exists, or NULL */
 	LIST_OF(struct volume_fact) facts;
 	struct volume_orders orders;
 	LIST_OF(struct standby_status) standbys; /* that a test makes up */
@@ -51,6 +52,7 @@ struct shop {
 	/* Work that the nodes hold back for now: */
 	const char *held_job;
 	bool holds_starts, holds_stops, holds_comparisons, holds_syncs;
+	bool repeats_syncs;  /* otherwise a standby keeps its first state */
 	uint64_t comparison; /* the result of each; 0: COMPARISON_SAME */
 };
 
@@ -110,6 +112,12 @@ shop_report(struct shop *s, const struct shop_host *h)
 		*array_push(&r.facts, &s->arena) = h->facts.v[i];
 	for (uint32_t i = 0; i < h->standbys.count; i++)
 		*array_push(&r.standbys, &s->arena) = h->standbys.v[i];
+	for (uint32_t i = 0; h->folder != NULL && i < h->orders.paths.count;
+	     i++)
+		*array_push(&r.paths, &s->arena) = (struct path_fact){
+			h->orders.paths.v[i],
+			.exists = str_eq(h->orders.paths.v[i], h->folder)
+		};
 	volume_report_tidy(&r);
 	return r;
 }
@@ -166,6 +174,9 @@ shop_carry_out(struct shop *s, struct shop_host *h,
 		(void)shop_write(s, h, volume_order_mirror(o), o);
 	else if (o->verb == VOLUME_STANDBY && o->last)
 		shop_write(s, h, COPY_STANDBY, o)->move = o->move;
+	else if (o->verb == VOLUME_STANDBY && s->repeats_syncs &&
+		 !s->holds_syncs)
+		shop_write(s, h, COPY_STANDBY, o)->as_of = s->c.now.wall_ns;
 	else if (o->verb == VOLUME_STANDBY && !s->holds_syncs)
 		(void)shop_write(s, h, COPY_STANDBY, o);
 	if (verb_of(o)->class > VERB_CHANGES_DISK && o->verb != VOLUME_STILL &&

@@ -1,6 +1,8 @@
 /* changes_test.c - finds the objects that a release's changes affect. */
 #include "core/rollout/changes.h"
 
+#include "core/model/naming.h"
+#include "core/model/stack/protect.h"
 #include "core/protocol/stack.h"
 #include "test/unit/core/api/world.h"
 
@@ -57,6 +59,30 @@ T(a_change_names_each_affected_stack_once)
 	EQ_STR(found.v[0].objects.v[1], "service web");
 	EQ(changes_since(table, RELEASE_THIS, &h, &a).count, 0);
 	OK(!changes_exist(&table[ARRAY_LEN(table) - 1], RELEASE_PREVIOUS));
+}
+
+T(protected_data_without_room_or_standby_is_listed)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct mount data = { MOUNT_BIND, "/srv/data", .target = "/data" };
+	struct service *s = (struct service *)service("a_db", "a", false, &a);
+	struct node_object first = { 0 }, second = { 0 };
+	const void *const nodes[] = { &first, &second }, *const one[] = { s };
+	struct holdings h = { .nodes = { nodes, 1 }, .services = { one, 1 } };
+	uint32_t others;
+
+	s->spec.task.container->mounts.v = &data;
+	s->spec.task.container->mounts.count = 1;
+	s->spec.labels = kvs_with(&s->spec.labels, &a, LABEL_PROTECT, "true");
+	s->spec.labels =
+		kvs_with(&s->spec.labels, &a, LABEL_PROJECT_FOLDER, "/srv");
+	others = changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count;
+	first.status.disk = DISK_NEARLY_FULL;
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 1);
+	h.nodes.count = 2;
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 2);
 }
 
 T(silent_changes_are_reported_until_they_are_accepted)
