@@ -115,6 +115,10 @@ network_refused_ports(const struct daemon *d)
 void
 network_want(struct daemon *d, const struct network_wanted *w)
 {
+	struct err e;
+
+	if (egress_hosts(d->egress, w->facts, w->fact_count, &e) < 0)
+		log_print(LOG_WARN, "%s", e.msg);
 	relay_tasks(d->network->relay, w->facts, w->fact_count);
 	overlay_want(d->network->overlay,
 		     &(struct overlay_wanted){ w->facts, w->fact_count,

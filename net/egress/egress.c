@@ -436,6 +436,7 @@ egress_close(struct egress *g)
 	mem_free(g->ports);
 	arena_fini(&g->callers);
 	mem_free(g->lost);
+	mem_free(g->hosts);
 	mem_free(g);
 }
 
@@ -476,6 +477,7 @@ egress_remove(struct egress *g, struct err *e)
 	if (code == 0)
 		code = nft_commit(n, e);
 	nft_free(n);
+	egress_admission_filters(g, false);
 	return code ?: egress_repair_docker(g, e);
 }
 

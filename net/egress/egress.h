@@ -8,6 +8,7 @@
 
 #include "core/base/err.h"
 #include "core/node/node.h"
+#include "core/overlay/fact.h"
 
 struct egress;
 
@@ -58,6 +59,18 @@ void egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 		  void (*refused)(void *ctx, const struct host_port *p,
 				  const char *why),
 		  void *ctx);
+
+/*
+ * A public source reaches a port only if the host's input rules admit it,
+ * unless the port bypasses the firewall or has an allow list. The other nodes
+ * are exempt: this takes their addresses from all facts that this node wants.
+ */
+int egress_hosts(struct egress *g, const struct fact *facts, size_t count,
+		 struct err *e);
+
+/* Returns why admitted connections cannot be passed on, or NULL. Public sources
+ * are then dropped. */
+const char *egress_admission_error(const struct egress *g);
 
 /* Refuses new TCP connections from other machines to the ports of the routing
  * mesh, and to those of the proxy if there is one. That lasts until

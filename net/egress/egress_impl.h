@@ -25,7 +25,8 @@ struct held_port {
 	uint16_t target;
 	bool of_mesh;
 	struct subnet at; /* the addresses that it is open at; 0 bits: all */
-	/* If limited, only this host and these subnets may call. */
+	/* If limited, only this host and these subnets may call. Otherwise the
+	 * host's firewall decides; see admission.c. */
 	bool limited;
 	const struct subnet *callers;
 	uint32_t caller_count;
@@ -41,6 +42,11 @@ struct egress {
 	struct held_port *ports; /* sorted by protocol and number */
 	size_t port_count;
 	struct arena callers; /* of ports */
+	uint32_t *
+		hosts; /* public addresses of other nodes; network byte order */
+	size_t host_count;
+	bool cannot_copy;	 /* the kernel has refused that rule */
+	struct err filter_error; /* empty after a success */
 	bool knows_ports; /* egress_ports() was called, so ports is complete */
 	bool removed;	  /* after swarm leave: nothing shall exist */
 	/* Ports in use by other programs; without callers. */
@@ -113,8 +119,24 @@ int egress_make_table(const struct egress *g, struct err *e);
 void egress_make_timeouts(const struct egress *g);
 void egress_timeouts_name(const struct egress *g, char ret[TABLE_MAX]);
 /* Replaces the whole table by one with these ports. */
-int egress_write_table(const struct egress *g, const struct held_port *ports,
+int egress_write_table(struct egress *g, const struct held_port *ports,
 		       size_t count, struct err *e);
+
+/* admission.c. The table has its chains only while a port needs them. Without
+ * can_copy, public sources are dropped. */
+struct nft;
+bool egress_needs_admission(const struct held_port *ports, size_t count);
+void egress_admission_chains(struct nft *n, const struct egress *g,
+			     bool can_copy);
+/* The rules for a map of ports; they must precede its translation. */
+void egress_admission_rules(struct nft *n, const struct held_port *like,
+			    const char *map);
+size_t egress_admission_rule_count(size_t maps);
+/* Keeps a filter for each device of the host, or removes them all. The
+ * repair retries after a failure. */
+void egress_admission_filters(struct egress *g, bool are_wanted);
+void egress_keep_filters(struct nl *nl, struct egress *g,
+			 const struct egress_links *links);
 
 /* Keeps two rules for the bridge in Docker's chain for users, if that exists;
  * removes them after egress_remove(). Returns EGRESS_MET_DOCKER if it has added

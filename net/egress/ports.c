@@ -4,7 +4,7 @@
  *
  * Each port is also held by a socket that is never read, so that another
  * program cannot take it unnoticed, and so that we detect one already in use.
- * The socket never sees traffic: the address translation comes first.
+ * The socket never sees traffic: it is translated or dropped before.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -185,7 +185,7 @@ static bool
 read_limits(struct change *ch, const struct host_port *p, struct held_port *h)
 {
 	struct subnet *callers =
-		arena_array(&ch->callers, p->allow.count, sizeof(*callers));
+		arena_array(&ch->callers, p->allow.count + 1, sizeof(*callers));
 	struct ip_net n;
 	bool is_loopback;
 
@@ -197,6 +197,10 @@ read_limits(struct change *ch, const struct host_port *p, struct held_port *h)
 	for (uint32_t i = 0; i < p->allow.count && !is_loopback; i++)
 		h->caller_count += port_subnet(p->allow.v[i], &n) &&
 				   read_subnet(&n, &callers[h->caller_count]);
+	if (p->bypasses_firewall && !h->limited) {
+		h->limited = true;
+		callers[h->caller_count++] = (struct subnet){ 0 };
+	}
 	return true;
 }
 
@@ -403,6 +407,17 @@ let_go(struct egress *g)
 	g->port_count = 0;
 }
 
+static void
+update_filters(const struct change *ch)
+{
+	struct egress *g = ch->g;
+	const bool are_wanted = egress_needs_admission(ch->now, ch->now_count);
+
+	if (!g->knows_ports ||
+	    are_wanted != egress_needs_admission(g->ports, g->port_count))
+		egress_admission_filters(g, are_wanted);
+}
+
 void
 egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 	     void (*refused)(void *ctx, const struct host_port *p,
@@ -414,10 +429,11 @@ egress_ports(struct egress *g, const struct host_port *ports, size_t count,
 	int code;
 
 	g->lost_count = 0;
-	g->knows_ports = true;
 	sort_requests(&ch, ports, count);
 	for (size_t i = 0; i < ch.request_count; i++)
 		fulfil(&ch, ch.requests[i]);
+	update_filters(&ch);
+	g->knows_ports = true;
 	code = egress_write_table(g, ch.now, ch.now_count, &e);
 	for (size_t i = 0; code < 0 && i < ch.now_count; i++)
 		refused(ctx, ch.now_requests[i], e.msg);

@@ -168,7 +168,7 @@ count_all(const struct egress *g, struct counts *c, struct err *e)
 }
 
 static int
-repair_table(const struct egress *g, struct err *e)
+repair_table(struct egress *g, struct err *e)
 {
 	struct counts c = { 0 }, want;
 	int code = count_all(g, &c, e);
@@ -204,6 +204,8 @@ egress_repair(struct egress *g, struct err *e)
 	bridge = bridge ?: egress_list_links(nl, &links, e);
 	bridge = bridge ?: repair_bridge(g, &p, &links, e);
 	mem_free(p.loose);
+	if (bridge >= 0 && egress_needs_admission(g->ports, g->port_count))
+		egress_keep_filters(nl, g, &links);
 	table = bridge < 0 ? bridge : repair_table(g, e);
 	docker = table < 0 ? table : egress_repair_docker(g, e);
 	sysctls = docker < 0 ? docker : egress_repair_sysctls(g, e);

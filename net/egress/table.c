@@ -36,6 +36,7 @@ const struct egress_protocol egress_protocols[EGRESS_PROTOCOLS] = {
 struct table_ports {
 	const struct held_port *v;
 	size_t count;
+	bool can_copy; /* the kernel has the expression "dup" */
 };
 
 bool
@@ -100,11 +101,25 @@ count_limited_rules(struct table_ports all)
 	return rules;
 }
 
+static size_t
+count_admission_rules(struct table_ports all)
+{
+	size_t maps = EGRESS_PROTOCOLS - PROTO_TCP;
+
+	if (!egress_needs_admission(all.v, all.count))
+		return 0;
+	for (size_t i = 0; i < all.count; i++)
+		maps += !all.v[i].limited && begins_map(all, i);
+	return egress_admission_rule_count(maps);
+}
+
 void
 egress_expect(const struct egress *g, size_t *ret_rules, size_t *ret_ports)
 {
-	*ret_rules = RULES + count_limited_rules((struct table_ports){
-				     g->ports, g->port_count });
+	const struct table_ports all = { g->ports, .count = g->port_count };
+
+	*ret_rules =
+		RULES + count_limited_rules(all) + count_admission_rules(all);
 	*ret_ports = 0;
 	for (size_t i = 0; i < g->port_count; i++)
 		*ret_ports += !has_limits(&g->ports[i]);
@@ -142,6 +157,7 @@ limited_rules(struct nft *n, struct table_ports all, size_t first)
 	add_ports(n, map, p, all);
 	dnat_rule(n, "output", p, map);
 	if (!p->limited) {
+		egress_admission_rules(n, p, map);
 		dnat_rule(n, "prerouting", p, map);
 		return;
 	}
@@ -159,8 +175,12 @@ limited_rules(struct nft *n, struct table_ports all, size_t first)
 }
 
 static void
-dnat_rules(struct nft *n, struct table_ports all)
+dnat_rules(const struct egress *g, struct nft *n, struct table_ports all)
 {
+	const bool needs_admission = egress_needs_admission(all.v, all.count);
+
+	if (needs_admission)
+		egress_admission_chains(n, g, all.can_copy);
 	nft_chain(n, "prerouting",
 		  &(struct nft_hook){ "nat", NF_INET_PRE_ROUTING,
 				      PRIORITY_DNAT });
@@ -171,6 +191,9 @@ dnat_rules(struct nft *n, struct table_ports all)
 		const struct held_port open = { .protocol = i };
 
 		add_ports(n, egress_protocols[i].map, &open, all);
+		if (needs_admission)
+			egress_admission_rules(n, &open,
+					       egress_protocols[i].map);
 		dnat_rule(n, "prerouting", &open, egress_protocols[i].map);
 		dnat_rule(n, "output", &open, egress_protocols[i].map);
 	}
@@ -293,26 +316,45 @@ static void
 put_table(struct nft *n, const struct egress *g, struct table_ports all)
 {
 	raw_rules(g, n);
-	dnat_rules(n, all);
+	dnat_rules(g, n, all);
 	masquerade_rules(g, n);
 	forward_rules(g, n);
 }
 
+static int
+replace_table(const struct egress *g, struct table_ports all, struct err *e)
+{
+	const size_t rules =
+		2 * count_limited_rules(all) + count_admission_rules(all);
+	owned(nft_freep) struct nft *n =
+		nft_new(g->table, NFT_BASE_BYTES + rules * RULE_BYTES +
+					  (all.count + g->host_count) *
+						  NFT_ELEMENT_BYTES);
+
+	nft_table_renew(n);
+	put_table(n, g, all);
+	return nft_commit(n, e);
+}
+
+/* If the kernel cannot copy packets, the ports still serve the sources that
+ * need no admission. */
 int
-egress_write_table(const struct egress *g, const struct held_port *ports,
+egress_write_table(struct egress *g, const struct held_port *ports,
 		   size_t count, struct err *e)
 {
-	const struct table_ports all = { ports, count };
-	owned(nft_freep) struct nft *n = nft_new(
-		g->table, NFT_BASE_BYTES + count * NFT_ELEMENT_BYTES +
-				  2 * count_limited_rules(all) * RULE_BYTES);
+	struct table_ports all = { ports, count, .can_copy = true };
+	int code;
 
 	/* No ports and no table, as after a leave: change nothing. */
 	if (count == 0 && nft_table_exists(g->table, e) == 0)
 		return 0;
-	nft_table_renew(n);
-	put_table(n, g, all);
-	return nft_commit(n, e);
+	code = replace_table(g, all, e);
+	g->cannot_copy =
+		code == -ENOENT && egress_needs_admission(ports, count);
+	if (!g->cannot_copy)
+		return code;
+	all.can_copy = false;
+	return replace_table(g, all, e);
 }
 
 int

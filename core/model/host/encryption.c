@@ -30,21 +30,28 @@ node_data_addr(const struct node_object *n)
 }
 
 bool
-ip_is_public(const struct ip *ip)
+ip_private_range(size_t n, struct ip_net *ret)
 {
 	/* RFC 6890. Tailscale uses 100.64.0.0/10, and some hosters
 	 * 198.18.0.0/15, for private networks. */
-	static const char *const others[] = {
+	static const char *const ranges[] = {
 		"0.0.0.0/8",	"10.0.0.0/8",	  "100.64.0.0/10",
 		"127.0.0.0/8",	"169.254.0.0/16", "172.16.0.0/12",
 		"192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15",
 		"224.0.0.0/3",	"::/127",	  "fc00::/7",
 		"fe80::/10",
 	};
+
+	return n < ARRAY_LEN(ranges) && ip_net_parse(ranges[n], ret);
+}
+
+bool
+ip_is_public(const struct ip *ip)
+{
 	struct ip_net net;
 
-	for (size_t i = 0; i < ARRAY_LEN(others); i++)
-		if (ip_net_parse(others[i], &net) && ip_net_contains(&net, ip))
+	for (size_t i = 0; ip_private_range(i, &net); i++)
+		if (ip_net_contains(&net, ip))
 			return false;
 	return true;
 }

@@ -50,5 +50,8 @@ const char *node_data_addr(const struct node_object *n);
 bool ip_is_public(const struct ip *ip);
 /* The same for a text, which may be NULL or invalid. */
 bool ip_text_is_public(const char *text);
+/* Returns the n-th range of the addresses that are not public, or false if n is
+ * past the last. */
+bool ip_private_range(size_t n, struct ip_net *ret);
 
 #endif

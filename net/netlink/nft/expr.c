@@ -265,6 +265,13 @@ nft_has_mark(struct nft *n, uint32_t mark)
 }
 
 void
+nft_has_priority(struct nft *n, uint32_t priority)
+{
+	meta(n, 0, NFT_META_PRIORITY);
+	compare(n, NFT_CMP_EQ, &priority, sizeof(priority));
+}
+
+void
 nft_destination_is_local(struct nft *n)
 {
 	struct expression x = expression(n, "fib");
@@ -278,7 +285,7 @@ nft_destination_is_local(struct nft *n)
 }
 
 static void
-conntrack(struct nft *n, uint32_t key, uint32_t any_of)
+conntrack(struct nft *n, uint32_t key, uint32_t bits, uint32_t op)
 {
 	struct expression x = expression(n, "ct");
 	const uint32_t zero = 0;
@@ -286,20 +293,26 @@ conntrack(struct nft *n, uint32_t key, uint32_t any_of)
 	nl_put_be32(&n->q, NFTA_CT_KEY, key);
 	nl_put_be32(&n->q, NFTA_CT_DREG, NFT_REG_1);
 	expression_end(n, x);
-	mask(n, any_of); /* host byte order */
-	compare(n, NFT_CMP_NEQ, &zero, sizeof(zero));
+	mask(n, bits); /* host byte order */
+	compare(n, op, &zero, sizeof(zero));
 }
 
 void
 nft_conntrack_state(struct nft *n, uint32_t any_of)
 {
-	conntrack(n, NFT_CT_STATE, any_of);
+	conntrack(n, NFT_CT_STATE, any_of, NFT_CMP_NEQ);
 }
 
 void
 nft_conntrack_status(struct nft *n, uint32_t any_of)
 {
-	conntrack(n, NFT_CT_STATUS, any_of);
+	conntrack(n, NFT_CT_STATUS, any_of, NFT_CMP_NEQ);
+}
+
+void
+nft_conntrack_status_lacks(struct nft *n, uint32_t all_of)
+{
+	conntrack(n, NFT_CT_STATUS, all_of, NFT_CMP_EQ);
 }
 
 void
@@ -429,12 +442,12 @@ nft_dnat_by_port(struct nft *n, const char *map)
 	nft_dnat(n, NFT_PORT_TOO);
 }
 
-void
-nft_set_mark(struct nft *n)
+static void
+set_meta(struct nft *n, uint32_t key)
 {
 	struct expression x = expression(n, "meta");
 
-	nl_put_be32(&n->q, NFTA_META_KEY, NFT_META_MARK);
+	nl_put_be32(&n->q, NFTA_META_KEY, key);
 	nl_put_be32(&n->q, NFTA_META_SREG, NFT_REG_1);
 	expression_end(n, x);
 }
@@ -451,6 +464,19 @@ nft_snat(struct nft *n, uint32_t address)
 	nl_put_be32(&n->q, NFTA_NAT_FAMILY, NFPROTO_IPV4);
 	nl_put_be32(&n->q, NFTA_NAT_REG_ADDR_MIN, NFT_REG_1);
 	expression_end(n, x);
+}
+
+void
+nft_set_mark(struct nft *n)
+{
+	set_meta(n, NFT_META_MARK);
+}
+
+void
+nft_set_priority(struct nft *n, uint32_t priority)
+{
+	constant(n, NFT_REG_1, &priority, sizeof(priority));
+	set_meta(n, NFT_META_PRIORITY);
 }
 
 void
@@ -494,4 +520,10 @@ void
 nft_jump(struct nft *n, const char *chain)
 {
 	immediate(n, (uint32_t)NFT_JUMP, chain);
+}
+
+void
+nft_return(struct nft *n)
+{
+	immediate(n, (uint32_t)NFT_RETURN, NULL);
 }

@@ -167,9 +167,14 @@ void nft_copy_to(struct nft *n, const struct ip *neighbour, int link);
 void nft_protocol(struct nft *n, uint8_t protocol);
 /* matches if the packet's mark is equal */
 void nft_has_mark(struct nft *n, uint32_t mark);
+/* The packet's priority, which is its class in traffic control. */
+void nft_has_priority(struct nft *n, uint32_t priority);
+void nft_set_priority(struct nft *n, uint32_t priority);
 void nft_destination_is_local(struct nft *n); /* an address of this host */
 void nft_conntrack_state(struct nft *n, uint32_t any_of);  /* NF_CT_STATE_BIT */
 void nft_conntrack_status(struct nft *n, uint32_t any_of); /* IPS_* */
+/* Matches a tracked packet whose connection has none of these IPS_* bits. */
+void nft_conntrack_status_lacks(struct nft *n, uint32_t all_of);
 /* Matches TCP packets other than the first one of a connection. */
 void nft_tcp_midway(struct nft *n);
 /* Translates the destination to the map's entry for the destination port. Does
@@ -182,6 +187,7 @@ void nft_drop(struct nft *n);
 /* bypasses conntrack; in a hook up to priority raw */
 void nft_untracked(struct nft *n);
 void nft_jump(struct nft *n, const char *chain);
+void nft_return(struct nft *n);
 
 /* Load a value into a word of the register. */
 void nft_load_protocol(struct nft *n, unsigned word);

@@ -129,6 +129,7 @@ T(a_neighbour_does_not_reach_a_port_at_the_loopback_address)
 	must(nl_open_in(w.internet.fd, NETLINK_ROUTE, &nl, &e), &e);
 	must(route_add(nl, &r, &e), &e);
 	nl_close(nl);
+	p.bypasses_firewall = true;
 	publish(&p, 1);
 	EQ_STR(call(&w.internet, SOCK_STREAM, "127.0.0.1", 8080),
 	       "one " INTERNET);
