@@ -16,7 +16,8 @@ TYPE(checks_report, "ChecksReport",
 	U64(disk_age_ms, "DiskAgeMs", 3, 0),
 	BOOL(is_stuck, "IsStuck", 4, 0),
 	STRINGS(open_nodes, "OpenNodes", 5, 0),
-	STRINGS(closed_nodes, "ClosedNodes", 6, 0));
+	STRINGS(closed_nodes, "ClosedNodes", 6, 0),
+	LIST(exposed, "Exposed", 7, 0, exposed_port));
 #undef THIS
 /* clang-format on */
 
@@ -80,7 +81,8 @@ report_is_valid(const void *report)
 {
 	const struct checks_report *r = report;
 
-	if (r->verdicts.count > CHECKS_MAX || r->wall_ns < 0)
+	if (r->verdicts.count > CHECKS_MAX || r->wall_ns < 0 ||
+	    r->exposed.count > HOST_CHECK_PORTS_MAX)
 		return false;
 	for (uint32_t i = 0; i < r->verdicts.count; i++)
 		if (!verdict_is_valid(r, &r->verdicts.v[i]))

@@ -8,6 +8,7 @@
 #define CORE_CHECKS_CHECKS_H
 
 #include "core/api/feature_node.h"
+#include "core/protocol/host_check.h"
 
 extern const struct feature checks_feature;
 
@@ -27,6 +28,14 @@ bool checks_refuse_visitors(const struct feature_node *n);
 
 /* Returns when the node's ports last answered from outside, or 0. */
 int64_t checks_ports_proved_at(const struct search *s, const char *node_id);
+
+/* Returns whether the node's firewall admits a public IPv4 address to a
+ * published port or to one of the proxy. protocol is an enum port_protocol. The
+ * verdict follows a new port within about two seconds. There is none for SCTP,
+ * for a port that bypasses the firewall, or without a default route. */
+enum port_verdict checks_port_verdict(const struct controllers *m,
+				      const char *node_id, uint16_t port,
+				      int protocol);
 
 enum down_host { DOWN_HOST_UNKNOWN, DOWN_HOST_CLOSED, DOWN_HOST_OPEN };
 /* Returns whether a node that is down still takes connections for routes. */

@@ -26,6 +26,7 @@ struct checks_report {
 	uint64_t disk_age_ms; /* see evidence_age_ms() */
 	bool is_stuck;	      /* a run of the checks does not end */
 	struct strings open_nodes, closed_nodes; /* of the down nodes */
+	struct exposed_ports exposed;
 };
 extern const struct type checks_report_type;
 
@@ -82,6 +83,11 @@ struct ports_verdict {
 	struct name_list lost;		      /* on the way to it */
 };
 
+struct host_port;
+/* Returns whether any IPv4 caller may connect, at all addresses or at one. */
+bool ports_accept_ipv4(const struct host_port *p);
+/* Returns that one address, or NULL. */
+const char *ports_address(const struct host_port *p, struct arena *a);
 /* Puts the ports that this node has open into o. */
 void ports_choose(const struct feature_node *n, struct port_histories *h,
 		  struct host_check_order *o);
@@ -93,6 +99,13 @@ bool ports_rely_on_peer(const struct port_histories *h);
 void ports_forget_peer(struct port_histories *h);
 void ports_pack_exemptions(const struct port_histories *h, struct buf *out);
 void ports_unpack_exemptions(struct port_histories *all, struct bytes row);
+
+/* ---- exposed.c: the ports to which the host's firewall applies ----------- */
+
+void exposed_choose(const struct feature_node *n, struct host_check_order *o);
+/* r may be NULL. */
+enum port_verdict exposed_verdict(const struct checks_report *r, uint16_t port,
+				  int protocol);
 
 /* ---- visitors.c: judges the connections of real visitors ----------------- */
 

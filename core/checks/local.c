@@ -48,6 +48,12 @@ struct node_checks {
 	char peer[ID_LEN + 1], called[IP_TEXT_MAX];
 	bool calls_own_address; /* although it has a floating one */
 
+	/* The exposed ports are compared with the order's after each change. */
+	uint64_t view_generation;
+	bool proxy_serves, has_new_ports;
+	struct arena exposed_arena;
+	struct exposed_ports exposed; /* of the last result */
+
 	struct arena report_arena;
 	struct strings open_nodes, closed_nodes;
 	bool has_news;
@@ -283,6 +289,9 @@ begin_run(struct feature_node *n)
 		self->was_isolated && isolation_refuses(n, !is_alone(n));
 	if (n->has_networks && !o.refuses_visitors)
 		ports_choose(n, &self->histories, &o);
+	if (n->has_networks)
+		exposed_choose(n, &o);
+	self->has_new_ports = false;
 	if (o.ports.count > 0)
 		choose_peer(n, &o);
 	o.awaits_peer = o.ports.count > 0 && self->peer[0] != '\0' &&
@@ -445,6 +454,21 @@ take_down_hosts(struct feature_node *n, const struct host_check_result *r)
 }
 
 static void
+take_exposed(struct node_checks *self, const struct host_check_result *r)
+{
+	if (exposed_ports_hash(&r->exposed) ==
+	    exposed_ports_hash(&self->exposed))
+		return;
+	self->has_news = true;
+	arena_fini(&self->exposed_arena);
+	self->exposed = (struct exposed_ports){ 0 };
+	for (uint32_t i = 0; i < r->exposed.count; i++)
+		model_copy(&exposed_port_type, &r->exposed.v[i],
+			   &self->exposed_arena,
+			   array_push(&self->exposed, &self->exposed_arena));
+}
+
+static void
 checks_take_result(struct feature_node *n, const void *event)
 {
 	const struct host_check_result *r = event;
@@ -470,6 +494,7 @@ checks_take_result(struct feature_node *n, const void *event)
 	if (self->order.takes_visits)
 		judge_visitors(n, r);
 	take_down_hosts(n, r);
+	take_exposed(self, r);
 }
 
 static bool
@@ -493,12 +518,35 @@ is_on(const struct feature_node *n)
 	       n->agent != NULL && n->has_containers;
 }
 
-/* One run includes all checks except the overlay check. */
+/* A deployment waits for the verdicts on its ports. */
+static void
+notice_new_ports(struct feature_node *n)
+{
+	struct node_checks *self = n->self;
+	const bool serves = agent_proxy(n->agent).serves;
+	struct host_check_order o = { 0 };
+
+	if (!n->has_networks || self->has_new_ports ||
+	    (self->view_generation == n->view_generation &&
+	     self->proxy_serves == serves))
+		return;
+	self->view_generation = n->view_generation;
+	self->proxy_serves = serves;
+	exposed_choose(n, &o);
+	self->has_new_ports = exposed_ports_hash(&o.exposed) !=
+			      exposed_ports_hash(&self->order.exposed);
+}
+
+/* One run includes all checks except the overlay check. After a miss, new ports
+ * wait for its repetition, which must not come early. */
 static uint64_t
 run_due_ms(struct node_checks *self)
 {
 	uint64_t due_ms = UINT64_MAX;
 
+	if (!self->runs && self->has_new_ports &&
+	    self->host.evidence.misses + self->ports.evidence.misses == 0)
+		due_ms = self->began_ms + EARLY_MS;
 	for (enum check_kind k = 0; !self->runs && k < ARRAY_LEN(names); k++)
 		if (k != CHECK_OVERLAY)
 			due_ms = min_u64(
@@ -532,6 +580,7 @@ checks_step(struct feature_node *n)
 		return;
 	if (n->has_session && is_alone(n))
 		self->alone_ms = 0;
+	notice_new_ports(n);
 	if (run_due_ms(self) <= now_ms ||
 	    (!self->runs && is_isolated(n) != self->was_isolated))
 		begin_run(n);
@@ -572,6 +621,7 @@ checks_make_report(struct feature_node *n)
 			    now_ms >= self->began_ms + EVIDENCE_EXPIRY_MS,
 		.open_nodes = self->open_nodes,
 		.closed_nodes = self->closed_nodes,
+		.exposed = self->exposed,
 	};
 
 	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++) {
@@ -605,6 +655,7 @@ checks_fini(void *part)
 	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++)
 		arena_fini(&check_of(self, k)->arena);
 	arena_fini(&self->run_arena);
+	arena_fini(&self->exposed_arena);
 	arena_fini(&self->report_arena);
 }
 

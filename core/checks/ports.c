@@ -29,19 +29,34 @@ find(struct port_histories *h, uint64_t number)
 
 /* ---- choosing ------------------------------------------------------------ */
 
+bool
+ports_accept_ipv4(const struct host_port *p)
+{
+	struct ip_net at;
+
+	return p->allow.count == 0 &&
+	       (!port_address(p->host_ip, &at) ||
+		(ip_is_v4(&at.ip) && at.bits == 8 * sizeof(at.ip) &&
+		 ip_v4(&at.ip) >> 24 != LOOPBACK_BYTE));
+}
+
+const char *
+ports_address(const struct host_port *p, struct arena *a)
+{
+	struct ip_net ignored;
+
+	if (!port_address(p->host_ip, &ignored))
+		return NULL;
+	return arena_strndup(a, p->host_ip, strcspn(p->host_ip, "/"));
+}
+
 /* Returns whether any caller may reach p by TCP and IPv4. */
 static bool
 is_public(const struct feature_node *n, const struct host_port *p)
 {
-	struct ip_net at;
-
-	if ((p->protocol != 0 && p->protocol != PROTO_TCP) ||
-	    p->allow.count > 0 ||
-	    (p->task_id != NULL && !agent_task_runs(n->agent, p->task_id)))
-		return false;
-	return !port_address(p->host_ip, &at) ||
-	       (ip_is_v4(&at.ip) && at.bits == 8 * sizeof(at.ip) &&
-		ip_v4(&at.ip) >> 24 != LOOPBACK_BYTE);
+	return (p->protocol == 0 || p->protocol == PROTO_TCP) &&
+	       (p->task_id == NULL || agent_task_runs(n->agent, p->task_id)) &&
+	       ports_accept_ipv4(p);
 }
 
 static void
@@ -81,7 +96,6 @@ ports_choose(const struct feature_node *n, struct port_histories *h,
 	const size_t count = agent_ports(n->agent, NULL, 0);
 	struct host_port *all = arena_array(n->arena, count, sizeof(*all));
 	struct port_histories next = { 0 };
-	struct ip_net ignored;
 
 	o->ports.v = arena_array(n->arena, HOST_CHECK_PORTS_MAX,
 				 sizeof(*o->ports.v));
@@ -93,12 +107,11 @@ ports_choose(const struct feature_node *n, struct port_histories *h,
 	}
 	(void)agent_ports(n->agent, all, count);
 	for (size_t i = 0; i < count; i++) {
-		struct checked_port p = { all[i].published,
-					  .is_forwarded = true };
+		const struct checked_port p = {
+			all[i].published, .is_forwarded = true,
+			.address = ports_address(&all[i], n->arena)
+		};
 
-		if (port_address(all[i].host_ip, &ignored))
-			p.address = arena_strndup(n->arena, all[i].host_ip,
-						  strcspn(all[i].host_ip, "/"));
 		if (is_public(n, &all[i]))
 			add(&next, h, p, o);
 	}

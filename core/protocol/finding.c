@@ -167,6 +167,12 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"will not start there after the next reboot",
 		"Remove the line for {2} from that file. If it is there to "
 		"mitigate a vulnerability, update the kernel first" },
+	[FINDING_NO_ADMISSION] = { DOCTOR_PROBLEM, "kernel",
+		"{0} cannot apply its firewall to published ports, so they are "
+		"closed to public addresses: {2}",
+		"Install the kernel modules nft_dup_ipv4, sch_ingress, cls_u32 "
+		"and act_mirred, and restart the daemon; or give each port an "
+		"allow list" },
 };
 /* clang-format on */
 

@@ -47,7 +47,8 @@ enum finding_kind {
 	FINDING_RUNTIME_FAILS,	       /* what: its path; why */
 	FINDING_NO_SESSION,	       /* why */
 	FINDING_ROOT_REPLACED,	       /* what: the directory */
-	FINDING_ESP_BLOCKED, /* what: a file of modprobe.d; why: the module */
+	FINDING_ESP_BLOCKED,  /* what: a file of modprobe.d; why: the module */
+	FINDING_NO_ADMISSION, /* why admitted packets cannot be passed on */
 	FINDING_KIND_COUNT,
 };
 

@@ -1,6 +1,10 @@
 /* host_check.c - see host_check.h. */
 #include "core/protocol/host_check.h"
 
+#include <string.h>
+
+#include "core/base/hash.h"
+#include "core/base/str.h"
 #include "core/codec/fields.h"
 
 /* clang-format off */
@@ -13,6 +17,14 @@ LOCAL_TYPE(checked_port, "CheckedPort",
 	U64(own, "Own", 5, 0),
 	U64(peer, "Peer", 6, 0),
 	BOOL(has_visitor, "HasVisitor", 7, 0));
+#undef THIS
+
+#define THIS struct exposed_port
+TYPE(exposed_port, "ExposedPort",
+	U64(number, "Number", 1, 0),
+	BOOL(is_udp, "IsUDP", 2, 0),
+	STRING(address, "Address", 3, 0),
+	U64(verdict, "Verdict", 4, 0));
 #undef THIS
 
 #define THIS struct checked_program
@@ -48,7 +60,9 @@ TYPE(host_check_order, "HostCheckOrder",
 	BOOL(tries_runtime, "TriesRuntime", 12, 0),
 	BOOL(takes_visits, "TakesVisits", 13, 0),
 	BOOL(wants_answers, "WantsAnswers", 14, 0),
-	BOOL(refuses_visitors, "RefusesVisitors", 15, 0));
+	BOOL(refuses_visitors, "RefusesVisitors", 15, 0),
+	LIST(exposed, "Exposed", 16, 0, exposed_port),
+	STRING(admission_error, "AdmissionError", 17, 0));
 #undef THIS
 
 #define THIS struct foreign_chain
@@ -79,6 +93,23 @@ TYPE(host_check_result, "HostCheckResult",
 	STRUCT(firewall, "Firewall", 7, 0, firewall),
 	STRINGS(open_hosts, "OpenHosts", 8, 0),
 	LIST(stopped, "Stopped", 9, 0, checked_program),
-	LIST(visits, "Visits", 10, 0, visit));
+	LIST(visits, "Visits", 10, 0, visit),
+	LIST(exposed, "Exposed", 11, 0, exposed_port));
 #undef THIS
 /* clang-format on */
+
+uint64_t
+exposed_ports_hash(const struct exposed_ports *all)
+{
+	uint64_t hash = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct exposed_port *p = &all->v[i];
+		const uint64_t words[] = { p->number, p->is_udp, p->verdict };
+		const char *address = str_or(p->address, "");
+
+		hash = hash_add(hash ^ HASH_BEGIN, words, sizeof(words));
+		hash = hash_add(hash, address, strlen(address));
+	}
+	return hash;
+}

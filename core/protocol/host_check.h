@@ -36,6 +36,21 @@ struct checked_port {
 	bool has_visitor;   /* a caller outside of the cluster got an answer */
 };
 
+/* Whether the host's firewall admits a public address. */
+enum port_verdict { PORT_UNKNOWN, PORT_OPEN, PORT_CLOSED };
+
+/* A port to which the host's firewall applies. */
+struct exposed_port {
+	uint64_t number;
+	bool is_udp;
+	const char *address; /* if it is open only there */
+	uint64_t verdict;    /* in the result: enum port_verdict */
+};
+struct exposed_ports {
+	struct exposed_port *v;
+	uint32_t count;
+};
+
 /* The first process of a task. */
 struct checked_program {
 	const char *task; /* its name */
@@ -71,6 +86,8 @@ struct host_check_order {
 	bool takes_visits;     /* those since the last such run */
 	bool wants_answers;    /* to visitors, from now on; that costs more */
 	bool refuses_visitors; /* until the next run */
+	struct exposed_ports exposed;
+	const char *admission_error; /* set by the driver; see egress.h */
 };
 
 /* A chain of another program that may drop packets. */
@@ -99,8 +116,12 @@ struct host_check_result {
 	struct strings open_hosts; /* among down_hosts */
 	LIST_OF(struct checked_program) stopped;
 	LIST_OF(struct visit) visits; /* the first ones */
+	struct exposed_ports exposed;
 };
 
 extern const struct type host_check_order_type, host_check_result_type;
+extern const struct type exposed_port_type;
+
+uint64_t exposed_ports_hash(const struct exposed_ports *all);
 
 #endif

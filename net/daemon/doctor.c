@@ -6,6 +6,7 @@
 #include "net/daemon/daemon.h"
 #include "net/doctor/doctor.h"
 #include "net/doctor/routine.h"
+#include "net/egress/egress.h"
 #include "net/overlay/overlay.h"
 #include "net/daemon/network.h"
 
@@ -76,13 +77,16 @@ on_routine(void *ctx, const struct host_check_result *r)
 void
 doctor_routine(struct daemon *d, const struct host_check_order *o)
 {
+	struct host_check_order order = *o;
+
+	order.admission_error = egress_admission_error(d->egress);
 	if (d->routine == NULL)
 		d->routine = routine_open(&(struct routine_config){
 			d->bridge, d->options.root, d->options.runtime,
 			on_routine, d });
 	if (str_empty(o->call))
 		network_visitors(d, o);
-	routine_start(d->routine, o);
+	routine_start(d->routine, &order);
 }
 
 static struct doctor_thread *

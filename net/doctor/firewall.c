@@ -1,5 +1,7 @@
 /* firewall.c - reads the rules of other programs: whether they drop forwarded
  * packets, and where a rule that accepts them would have to be. */
+#include "net/doctor/firewall.h"
+
 #include <linux/netfilter.h>
 #include <linux/netlink.h>
 #include <stdio.h>
@@ -117,6 +119,30 @@ doctor_check_firewall(struct doctor_run *run)
 			"what iptables-legacy has in FORWARD",
 			"only nftables' tables are read: see iptables-legacy "
 			"-S FORWARD");
+}
+
+static bool
+see_input_chain(void *ctx, const struct nft_chain_found *c)
+{
+	const bool is_ip =
+		c->family == NFPROTO_IPV4 || c->family == NFPROTO_INET;
+
+	*(bool *)ctx |= c->base && !str_starts(c->table, "swarm") &&
+			(is_ip ? c->hook != NF_INET_FORWARD &&
+					 c->hook != NF_INET_LOCAL_OUT &&
+					 c->hook != NF_INET_POST_ROUTING
+			       : c->family == NFPROTO_NETDEV);
+	return true;
+}
+
+bool
+firewall_filters_input(struct nl *nf)
+{
+	bool found = has_legacy();
+	struct err ignored;
+
+	return nft_each_chain(nf, see_input_chain, &found, &ignored) < 0 ||
+	       found;
 }
 
 /* ---- for a remedy ---------------------------------------------------- */

@@ -217,19 +217,6 @@ open_tun(struct outside *x, struct nl *host)
 		fs_closep(&x->tun);
 }
 
-static bool
-is_local(struct nl *host, const char *address, uint32_t *ret)
-{
-	struct route_way way;
-	struct err ignored;
-	struct ip ip;
-
-	if (!tap_read_address(address, ret) || *ret >> 24 == 127)
-		return false;
-	ip = nl_ip_v4(*ret);
-	return route_get(host, &ip, &way, &ignored) == 0 && way.local;
-}
-
 /* Sends the SYNs, or the RSTs that abort their connections. */
 static void
 send_own(const struct outside *x, struct nl *host,
@@ -238,7 +225,7 @@ send_own(const struct outside *x, struct nl *host,
 	uint32_t usual = 0, k = 0;
 
 	while (k < o->addresses.count &&
-	       !is_local(host, o->addresses.v[k], &usual))
+	       !tap_is_local(host, o->addresses.v[k], &usual))
 		k++;
 	for (uint32_t i = 0; x->tun >= 0 && i < o->ports.count; i++) {
 		struct segment s = syn_of(o, CALLER_OWN, i);
@@ -249,7 +236,7 @@ send_own(const struct outside *x, struct nl *host,
 		s.seq += flag == SEGMENT_RST;
 		if (str_empty(o->ports.v[i].address)
 			    ? k == o->addresses.count
-			    : !is_local(host, o->ports.v[i].address, &s.to))
+			    : !tap_is_local(host, o->ports.v[i].address, &s.to))
 			continue;
 		segment_write(&s, packet);
 		(void)!write(x->tun, packet, sizeof(packet));

@@ -16,6 +16,7 @@
 #include "exec/host/host.h"
 #include "exec/os/fs.h"
 #include "exec/os/signals.h"
+#include "net/doctor/closed_ports.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/doctor/outside.h"
 #include "net/doctor/visits.h"
@@ -28,6 +29,7 @@ struct routine {
 	pthread_t thread;
 	bool started; /* the thread exists and must be joined */
 	struct outside outside;
+	struct closed_ports closed;
 	int watch; /* see visits.h */
 	/* Used by the thread while it runs. */
 	struct doctor_run run;
@@ -51,6 +53,18 @@ check_ports(struct routine *x)
 	outside_check(&x->outside, x->run.host, o);
 	x->result.ports.v = o->ports.v;
 	x->result.ports.count = o->ports.count;
+}
+
+static void
+check_exposed_ports(struct routine *x)
+{
+	struct host_check_order *o = &x->order;
+
+	if (!str_empty(o->admission_error))
+		doctor_found(&x->run, FINDING_NO_ADMISSION, NULL,
+			     o->admission_error);
+	closed_ports_check(&x->closed, x->run.host, x->config.bridge, o);
+	x->result.exposed = o->exposed;
 }
 
 /* The first connection is to the ingress namespace, whose kernel refuses it. */
@@ -168,6 +182,7 @@ run(void *ctx)
 		visits_check(&x->watch, &x->run, &x->order, &x->result);
 		check_connections(x);
 		check_network(x);
+		check_exposed_ports(x);
 		nl_close(x->run.host);
 	}
 	check_files(x);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #define IP_TCP 6
+#define IP_UDP 17
 #define TCP_BYTES (SYN_BYTES - SYN_IP_BYTES)
 #define TTL 64
 #define FRAGMENT_OFFSET 0x1fff
@@ -36,21 +37,36 @@ checksum(const uint8_t *p, size_t len, uint32_t sum)
 	return ~sum & UINT16_MAX;
 }
 
+/* Writes the IP header and the ports. */
+static void
+begin_packet(const struct segment *s, uint8_t protocol, uint8_t ret[SYN_BYTES])
+{
+	memset(ret, 0, SYN_BYTES);
+	ret[0] = 0x40 | SYN_IP_BYTES / 4;
+	put(ret + 2, SYN_BYTES, 2);
+	ret[8] = TTL;
+	ret[9] = protocol;
+	put(ret + 12, s->from, 4);
+	put(ret + 16, s->to, 4);
+	put(ret + 10, checksum(ret, SYN_IP_BYTES, 0), 2);
+	put(ret + SYN_IP_BYTES, s->from_port, 2);
+	put(ret + SYN_IP_BYTES + 2, s->to_port, 2);
+}
+
+/* Over IPv4, the checksum of UDP is optional. */
+void
+datagram_write(const struct segment *s, uint8_t ret[SYN_BYTES])
+{
+	begin_packet(s, IP_UDP, ret);
+	put(ret + SYN_IP_BYTES + 4, SYN_BYTES - SYN_IP_BYTES, 2);
+}
+
 void
 segment_write(const struct segment *s, uint8_t ret[SYN_BYTES])
 {
 	uint8_t *tcp = ret + SYN_IP_BYTES;
 
-	memset(ret, 0, SYN_BYTES);
-	ret[0] = 0x40 | SYN_IP_BYTES / 4;
-	put(ret + 2, SYN_BYTES, 2);
-	ret[8] = TTL;
-	ret[9] = IP_TCP;
-	put(ret + 12, s->from, 4);
-	put(ret + 16, s->to, 4);
-	put(ret + 10, checksum(ret, SYN_IP_BYTES, 0), 2);
-	put(tcp, s->from_port, 2);
-	put(tcp + 2, s->to_port, 2);
+	begin_packet(s, IP_TCP, ret);
 	put(tcp + 4, s->seq, 4);
 	put(tcp + 8, s->ack, 4);
 	tcp[12] = TCP_BYTES / 4 << 4;

@@ -19,6 +19,8 @@ struct segment { /* in host byte order */
 };
 
 void segment_write(const struct segment *s, uint8_t ret[SYN_BYTES]);
+/* Writes a UDP datagram of zeros, with the addresses and ports of s. */
+void datagram_write(const struct segment *s, uint8_t ret[SYN_BYTES]);
 /* Returns false if p does not begin with the headers of IPv4 and TCP. */
 bool segment_read(const uint8_t *p, size_t len, struct segment *ret);
 

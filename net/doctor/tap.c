@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "exec/os/fs.h"
+#include "net/netlink/route.h"
 
 /* The socket gets no packets before it is bound, so none passes unfiltered. */
 bool
@@ -54,6 +55,19 @@ tap_read_address(const char *text, uint32_t *ret)
 		return false;
 	*ret = ip_v4(&ip);
 	return true;
+}
+
+bool
+tap_is_local(struct nl *host, const char *address, uint32_t *ret)
+{
+	struct route_way way;
+	struct err ignored;
+	struct ip ip;
+
+	if (!tap_read_address(address, ret) || *ret >> 24 == 127)
+		return false;
+	ip = nl_ip_v4(*ret);
+	return route_get(host, &ip, &way, &ignored) == 0 && way.local;
 }
 
 bool

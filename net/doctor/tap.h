@@ -8,6 +8,7 @@
 
 #include "core/protocol/host_check.h"
 #include "net/doctor/syn.h"
+#include "net/netlink/nl.h"
 
 /* 192.0.0.8 is in no network, and no firewall trusts it (RFC 7600, 4.8). */
 #define OWN_CALLER UINT32_C(0xc0000008)
@@ -23,6 +24,8 @@ bool tap_listen(int *fd, struct sock_filter *code, size_t count);
 /* Returns false if no packet is waiting. One that is not TCP is all zeros. */
 bool tap_read(int fd, struct segment *ret, struct sockaddr_ll *ret_at);
 bool tap_read_address(const char *text, uint32_t *ret);
+/* The same for an address of this host other than a loopback address. */
+bool tap_is_local(struct nl *host, const char *address, uint32_t *ret);
 /* Returns whether the caller is outside of the cluster. */
 bool tap_is_visitor(const struct host_check_order *o, uint32_t caller,
 		    uint32_t called);

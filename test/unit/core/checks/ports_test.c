@@ -110,3 +110,22 @@ T(the_remedy_is_for_the_firewall_that_the_host_has)
 		OK(strstr(said.remedy, rows[i].remedy) != NULL);
 	}
 }
+
+T(a_port_is_closed_only_if_no_address_has_it_open)
+{
+	struct exposed_port v[] = {
+		{ 53, .is_udp = true, .verdict = PORT_CLOSED },
+		{ 80, .address = "192.0.2.1", .verdict = PORT_CLOSED },
+		{ 80, .address = "192.0.2.2", .verdict = PORT_OPEN },
+		{ 81, .address = "192.0.2.1", .verdict = PORT_CLOSED },
+		{ 81, .address = "192.0.2.2" }, /* of another host */
+	};
+	const struct checks_report r = { .exposed = { v, ARRAY_LEN(v) } };
+
+	EQ(exposed_verdict(&r, 53, PROTO_UDP), PORT_CLOSED);
+	EQ(exposed_verdict(&r, 53, PROTO_TCP), PORT_UNKNOWN);
+	EQ(exposed_verdict(&r, 80, PROTO_TCP), PORT_OPEN);
+	EQ(exposed_verdict(&r, 80, PROTO_SCTP), PORT_UNKNOWN);
+	EQ(exposed_verdict(&r, 81, PROTO_TCP), PORT_CLOSED);
+	EQ(exposed_verdict(NULL, 80, PROTO_TCP), PORT_UNKNOWN);
+}

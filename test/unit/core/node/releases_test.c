@@ -110,6 +110,9 @@ static const char *const retired_tags[] = {
 /* Fields that this release adds without SINCE(), as "Table.Field", each below
  * the reason why the previous release can do without it. */
 static const char *const unmarked[] = {
+	/* An older leader says nothing about the hosts' firewalls. */
+	"ChecksReport.Exposed", "ExposedPort.Number", "ExposedPort.IsUDP",
+	"ExposedPort.Address", "ExposedPort.Verdict",
 	"",
 };
 
