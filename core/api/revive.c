@@ -1,5 +1,6 @@
 /* revive.c - makes the tables of a restored cluster; see state_backup.h. */
 #include "core/api/state_backup.h"
+#include "core/api/isolation.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
@@ -38,6 +39,7 @@ rehearsal_of(const struct cluster *old, const struct cluster *fresh)
 	model_copy(&ca_config_type, &fresh->spec.ca, a,
 		   &c->spec.ca); /* as its root */
 	c->default_addr_pool = strings_copy(&old->default_addr_pool, a);
+	c->is_rehearsal = true;
 	c->subnet_size = old->subnet_size;
 	c->data_path_port = old->data_path_port;
 	c->unlock_key = (struct bytes){ arena_dup(a, old->unlock_key.p,
@@ -194,6 +196,8 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	disarm_standbys(b->state, &tx);
 	if (identity != BACKUP_REHEARSAL)
 		reassign_addresses(b->state, &tx);
+	else
+		isolation_rehearse(b->state, &tx);
 	interrupt_drills(b->state, &tx);
 	renew_system_tasks(b->state, now_s * ENTRIES_PER_S, &tx);
 	state_each (struct node_object, n, b->state, OBJECT_NODE)

@@ -147,7 +147,6 @@ followers(struct control *c)
 	return arena_strdup(c->a, buf_cstr(&body));
 }
 
-/* In contrast to Docker, the data may change, too. */
 /* The features find o in the transaction, also if its data stays. */
 static void
 forget(struct control *c, const struct content_owner *o)
@@ -162,6 +161,19 @@ forget(struct control *c, const struct content_owner *o)
 	control_secret_forget(c->env->state, o, tx);
 }
 
+static void
+note_rotation(const struct content_owner *from, struct tx *tx)
+{
+	for (size_t i = 0; i < tx->count; i++) {
+		struct content_owner *to = tx->ops[i].object;
+
+		if (tx->ops[i].type == OBJECT_SECRET &&
+		    !str_eq(to->content, from->content))
+			to->rotated_after = from->head.version.index;
+	}
+}
+
+/* In contrast to Docker, the data may change, too. */
 void
 control_secret_update(struct control *c)
 {
@@ -182,6 +194,7 @@ control_secret_update(struct control *c)
 		return;
 	(void)control_secret_change(c->env->state, o, &spec, c->env->rand_state,
 				    &c->ret->tx);
+	note_rotation(o, &c->ret->tx);
 	answer = followers(c);
 	if (c->r->params.forget)
 		forget(c, o);

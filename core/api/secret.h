@@ -5,7 +5,7 @@
  *
  * The data is in an object of its own (struct content), which never changes. A
  * service's spec names the content that it was made with, so a rollback of the
- * service brings the old data back.
+ * service can bring the old data back; but see core/manager/rotation.h.
  */
 #ifndef CORE_API_SECRET_H
 #define CORE_API_SECRET_H

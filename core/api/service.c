@@ -447,7 +447,9 @@ control_service_roll_back(struct control *c, const struct service *s)
 				  s->head.id);
 		return;
 	}
-	r = revision_earlier(state, s, c->a, &to, &e);
+	r = revision_earlier(state, s, c->a, &to, &e)
+		    ?: revision_keep_secrets(state, s, &to,
+					     &c->r->params.accept, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	else if (control_plan_holds(c, s, &to))

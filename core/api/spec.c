@@ -4,6 +4,7 @@
  * their defaults (FIELD_FILL).
  */
 #include "core/api/control_impl.h"
+#include "core/api/isolation.h"
 #include "core/api/secret.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
@@ -197,6 +198,9 @@ complete_secrets(struct control *c, const struct service_spec *current,
 	feature_each (f, complete_service)
 		if (r == 0)
 			r = (*f)->complete_service(c, spec, &e);
+	/* The parts of a stack have no operation, and are decided together. */
+	if (r == 0 && c->r->op != 0)
+		r = isolation_complete(c, spec, &e);
 	if (r < 0)
 		control_spec_error(c->ret, r, e.msg);
 	return r == 0;

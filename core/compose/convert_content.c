@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/convert_impl.h"
 #include "core/compose/load/load_impl.h"
 #include "core/compose/path.h"
@@ -115,22 +117,66 @@ read_variable(const struct convert *c, const char *name, const char **ret)
 	return rc < 0 ? rc : *ret != NULL;
 }
 
-/* The managers leave the data as it is if a deployment brings none. */
+/* Returns whether a deployed service has the secret, or it was kept when the
+ * stack was removed. The managers use that data if a deployment brings none. */
 static bool
-keeps_data(const struct convert *c, const struct cursor *p, const char *name)
+is_stored(const struct convert *c, const char *name)
 {
-	if (c->in->variables == NULL || c->in->project->deployed.count == 0)
+	const struct compose_project *p = c->in->project;
+	const struct variables *stored;
+
+	if (c->in->variables == NULL)
+		return false;
+	for (uint32_t i = 0; i < p->deployed.count; i++) {
+		const struct container_spec *box =
+			p->deployed.v[i].spec.task.container;
+
+		for (uint32_t k = 0; box != NULL && k < box->secrets.count; k++)
+			if (str_eq(box->secrets.v[k].name, name))
+				return true;
+	}
+	stored = c->in->variables(c->in->ctx, p->name, c->a);
+	return stored != NULL && strings_has(&stored->contents, name);
+}
+
+/* The file of a secret is rarely in git, so other checkouts lack it. */
+static int
+read_secret_file(const struct convert *c, const struct cursor *p,
+		 const char *file, struct content_spec *spec)
+{
+	const char *path = compose_path(compose_folder(c->in, c->a),
+					c->in->home, file, c->a);
+	struct err why;
+	const int rc = c->in->read(c->in->ctx, path, c->a, &spec->data, &why);
+
+	if (rc == -ENOENT && is_stored(c, spec->name))
+		convert_notice(c, p,
+			       "the file %s is missing here, so it keeps its "
+			       "deployed value",
+			       file);
+	else if (rc < 0)
+		return cursor_fail(p, c->e, "%s: %s", path, why.msg);
+	return 0;
+}
+
+static bool
+keeps_data(const struct convert *c, const struct cursor *p,
+	   const char *variable, const struct content_spec *spec)
+{
+	if (c->in->variables == NULL ||
+	    (c->in->project->deployed.count == 0 && !is_stored(c, spec->name)))
 		return false;
 	convert_notice(c, p,
 		       "the variable %s is not set here, so it keeps its "
 		       "deployed value",
-		       name);
+		       variable);
 	return true;
 }
 
-/* Returns 1 if the deployed data stays. */
+/* Leaves the data empty if the deployed data stays. */
 static int
-read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
+read_data(const struct convert *c, const struct cursor *p, const struct type *t,
+	  struct content_spec *spec)
 {
 	const char *file = scalar_text(doc_get(p->d, "file"));
 	const char *name = scalar_text(doc_get(p->d, "environment"));
@@ -141,14 +187,16 @@ read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 				   "has more than one of: file, environment, "
 				   "content");
 	if (file != NULL)
-		return convert_read_file(c, p, file, ret);
+		return t == &secret_spec_type
+			       ? read_secret_file(c, p, file, spec)
+			       : convert_read_file(c, p, file, &spec->data);
 	if (name != NULL) {
 		int rc = read_variable(c, name, &text);
 
 		if (rc < 0)
 			return rc;
-		if (rc == 0 && keeps_data(c, p, name))
-			return 1;
+		if (rc == 0 && keeps_data(c, p, name, spec))
+			return 0;
 		if (rc == 0)
 			return cursor_fail(p, c->e,
 					   "the variable %s is not set", name);
@@ -157,7 +205,7 @@ read_data(const struct convert *c, const struct cursor *p, struct bytes *ret)
 		return cursor_fail(p, c->e,
 				   "has no content: set file, environment, "
 				   "content or external");
-	*ret = (struct bytes){ (const uint8_t *)text, strlen(text) };
+	spec->data = (struct bytes){ (const uint8_t *)text, strlen(text) };
 	return 0;
 }
 
@@ -182,7 +230,7 @@ make_contents(struct convert *c, const char *kind, const struct type *t,
 		spec->name = s.name;
 		if (convert_shared(c, &s, t, spec) < 0)
 			return -EINVAL;
-		if (spec->driver == NULL && read_data(c, &one, &spec->data) < 0)
+		if (spec->driver == NULL && read_data(c, &one, t, spec) < 0)
 			return -EINVAL;
 		convert_label(c, &spec->labels);
 		(*ret_count)++;

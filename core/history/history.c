@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
 #include "core/manager/references.h"
+#include "core/manager/remains.h"
 #include "core/model/naming.h"
 
 static int
@@ -42,7 +43,7 @@ collect(const struct state *s, const char *stack, enum numbering which,
 	for (size_t i = 0; i < all.count; i++) {
 		const struct stack_entry *e = all.v[i];
 
-		if (str_eq(e->stack, stack) &&
+		if (str_eq(e->stack, stack) && !remains_is(e) &&
 		    (e->request == NULL) == (which == NUMBERED))
 			*array_push(&ret, a) = e;
 	}
@@ -137,16 +138,31 @@ put_entry(struct control_list *l, const struct filters *f,
 	control_list_put(l, &stack_entry_type, &shown);
 }
 
+static void
+add_names(const struct content_owners *all, struct strings *to, struct arena *a)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		*array_push(to, a) = all->v[i].spec.name;
+}
+
 /* A viewer's answer has none of these fields. */
 static void
 list_variables(struct control *c)
 {
-	static const struct variables none;
 	const struct stack_entry *last =
 		impact_last_entry(c->env->state, c->r->target);
+	const struct stack_entry *removed = impact_remains(c);
+	struct variables shown = { 0 };
 
-	control_reply_object(c, &variables_type,
-			     last != NULL ? last->variables ?: &none : &none);
+	if (last == NULL || last->variables == NULL)
+		last = removed;
+	if (last != NULL && last->variables != NULL)
+		shown.all = last->variables->all;
+	if (removed != NULL) {
+		add_names(&removed->state->secrets, &shown.contents, c->a);
+		add_names(&removed->state->configs, &shown.contents, c->a);
+	}
+	control_reply_object(c, &variables_type, &shown);
 }
 
 static void

@@ -70,6 +70,14 @@ void capture_forget(struct stack_state *state, const struct content_owner *o,
  * NULL. */
 const struct content_owner *capture_forgotten(const struct control *c);
 
+/* ---- removal.c ----------------------------------------------------------- */
+
+/* Stores the remains of a stack whose last object c removes, if it has data. */
+void removal_keep(const struct control *c, struct edits *edits,
+		  const char *stack);
+/* Deletes the remains that the deployment c has taken over. */
+void removal_hand_over(const struct control *c, struct edits *edits);
+
 /* ---- rollback.c ---------------------------------------------------------- */
 
 /* Decides the request c as the return of the stack c->r->target to a state. */

@@ -4,6 +4,8 @@
 #include "core/history/asker.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/remains.h"
+#include "core/model/volumes.h"
 
 /* An evaluation reads all tasks of the services, so changes are batched. */
 #define LOOK_MS 100
@@ -65,6 +67,15 @@ forget_clocks(struct judge *j)
 	map_init(&j->clocks, 0);
 }
 
+static bool
+is_obsolete(struct plan *p, const struct stack_entry *e)
+{
+	if (remains_is(e))
+		return remains_data(p->m->state, e) == REMAINS_NO_DATA;
+	return e->request != NULL && e->result == ENTRY_SUCCEEDED &&
+	       plan_has_lasted(p, e->ended_at, LINGER_NS);
+}
+
 void
 judge_step(struct controllers *m, struct plan *p)
 {
@@ -80,8 +91,7 @@ judge_step(struct controllers *m, struct plan *p)
 		j->slow_ms = p->now.mono_ms + SLOW_LOOK_MS;
 	j->is_busy = false;
 	state_each (struct stack_entry, e, m->state, OBJECT_ENTRY) {
-		if (e->request != NULL && e->result == ENTRY_SUCCEEDED &&
-		    plan_has_lasted(p, e->ended_at, LINGER_NS))
+		if (is_obsolete(p, e))
 			edits_delete(&p->edits, e);
 		if (e->request != NULL || e->result != ENTRY_RUNNING)
 			continue;
@@ -98,13 +108,23 @@ judge_step(struct controllers *m, struct plan *p)
 		forget_clocks(j);
 }
 
+static bool
+may_end_remains(const struct change *c)
+{
+	const struct volume_object *o = c->after;
+
+	return c->type == OBJECT_VOLUME
+		       ? o == NULL || str_empty(o->node_id)
+		       : c->type == OBJECT_SERIES && c->after == NULL;
+}
+
 bool
 judge_changed(struct controllers *m, const struct change *c)
 {
 	struct judge *j = feature_state(m, &history_feature);
 
 	j->has_requests |= c->type == OBJECT_ENTRY;
-	return c->type == OBJECT_ENTRY ||
+	return c->type == OBJECT_ENTRY || may_end_remains(c) ||
 	       (j->is_busy &&
 		(c->type == OBJECT_TASK || c->type == OBJECT_SERVICE ||
 		 c->type == OBJECT_NODE || c->type == OBJECT_FILL));

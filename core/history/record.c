@@ -10,6 +10,7 @@
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
+#include "core/manager/remains.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
@@ -413,20 +414,54 @@ first_number(const struct recording *r)
 	return last + 1;
 }
 
+/* Returns false for a removed stack whose volumes were deleted. */
+static bool
+has_data(const struct control *c)
+{
+	const struct stack_entry *e = impact_continued_remains(c);
+
+	return e == NULL || remains_data(c->env->state, e) == REMAINS_LIVE;
+}
+
+/* A value whose source is absent stays stored until a user gives it up, even if
+ * none of the deployed services uses it. */
+static const struct variables *
+with_absent(const struct control *c, const struct variables *kept)
+{
+	const struct strings *accepted = &c->r->params.accept;
+	struct variables *ret =
+		model_dup(&variables_type, c->ret->variables, c->a);
+
+	for (uint32_t i = 0; i < ret->all.count; i++) {
+		struct variable *x = &ret->all.v[i];
+		const struct variable *was =
+			variables_find(kept, x->file, x->name);
+
+		if (variables_lose_source(was, x) &&
+		    !strings_has(accepted, "value") &&
+		    !strings_has(accepted,
+				 arena_printf(c->a, "value:%s", x->name)))
+			*x = *was;
+	}
+	return ret;
+}
+
 /* Returns NULL if they are unknown. Other files may deploy to the same stack,
  * so a deployment forgets variables only if it prunes. */
 static const struct variables *
 variables_after(const struct recording *r)
 {
-	const struct variables *kept =
-		r->all.count > 0 ? r->all.v[r->all.count - 1]->variables : NULL;
 	const struct control *c = r->c;
+	const struct variables *kept;
 
 	if (r->said == NULL || c->ret->variables == NULL)
-		return kept;
-	if (c->r->op != OP_STACK_DEPLOY || c->r->params.prune)
-		kept = NULL;
-	return variables_merge(kept, c->ret->variables, c->a);
+		return r->all.count > 0 ? r->all.v[r->all.count - 1]->variables
+					: NULL;
+	if (c->r->op != OP_STACK_DEPLOY)
+		return variables_merge(NULL, c->ret->variables, c->a);
+	kept = impact_stored_variables(c);
+	return variables_merge(c->r->params.prune ? NULL : kept,
+			       with_absent(c, has_data(c) ? kept : NULL), c->a);
 }
 
 static void
@@ -534,6 +569,7 @@ record(struct recording *r)
 
 	r->all = history_entries(s, r->stack, r->c->a);
 	if (is_empty(r, true)) {
+		removal_keep(r->c, r->edits, r->stack);
 		delete_history(r);
 		return 0;
 	}
@@ -650,6 +686,7 @@ record_changes(struct control *c, struct stack_answer *said)
 		queue_supersede(c, &edits, c->r->target, said);
 		recovery_acknowledge(c, &edits);
 	}
+	removal_hand_over(c, &edits);
 	if (leaked != NULL)
 		forget(&edits, leaked);
 	edits_end(&edits, &c->ret->tx);

@@ -7,6 +7,7 @@
 #include "core/codec/strings.h"
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
+#include "core/manager/rotation.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/model/drill.h"
@@ -110,6 +111,18 @@ follow_id(struct way *w, struct content_owner *was, const char *id)
 	was->head.id = id;
 }
 
+static void
+keep_rotation(struct way *w, struct content_owner *was,
+	      const struct content_owner *is)
+{
+	was->rotated_after = is->rotated_after;
+	if (!rotation_has_replaced(w->c->env->state, is, was->content) ||
+	    rotation_is_waived(&w->c->r->params.accept, is->spec.name))
+		return;
+	was->content = is->content;
+	was->spec.templating = is->spec.templating;
+}
+
 /* One from outside of the stack is only created again. */
 static struct content_owners
 owners_to_restore(struct way *w, enum object_type type)
@@ -123,8 +136,10 @@ owners_to_restore(struct way *w, enum object_type type)
 			state_named(w->c->env->state, type, was->spec.name);
 
 		was->head.type = type;
-		if (is != NULL)
+		if (is != NULL) {
 			follow_id(w, was, is->head.id);
+			keep_rotation(w, was, is);
+		}
 		if (is != NULL &&
 		    (!str_eq(stack_of(&was->head), w->stack) ||
 		     (str_eq(is->content, was->content) &&

@@ -233,6 +233,7 @@ TYPE(container_spec, "ContainerSpec",
 	LIST_AS(configs, "Configs", 28, OMIT, content_ref, config_ref_type),
 	LIST(post_start, "PostStart", 140, OMIT, container_hook),
 	LIST(pre_stop, "PreStop", 141, OMIT, container_hook),
+	BOOL(is_isolated, "Isolated", 186, INTERNAL | SINCE(RELEASE_0_8)),
 	PTR(host, "HostConfig", 40, OMIT, host_config));
 #undef THIS
 

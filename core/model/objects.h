@@ -679,6 +679,7 @@ struct cluster {
 	 * incarnation. */
 	uint64_t incarnation, former_incarnation;
 	int64_t restored_to; /* by --at: no later data is restored; or 0 */
+	bool is_rehearsal;   /* it was restored with a new identity */
 	struct backup_target *backup_target; /* backup_job.h; or NULL */
 	struct kvs system_pins;	    /* of system tasks, by image_pin_write() */
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
@@ -765,6 +766,9 @@ struct content_owner {
 	struct object head;
 	struct content_spec spec;
 	const char *content; /* internal: the ID of its current content */
+	/* internal: "secret update" has replaced the contents that were made up
+	 * to this log index; see core/manager/rotation.h */
+	uint64_t rotated_after;
 };
 /* The data of a secret or config. An update makes a new one; a content that
  * neither its owner nor a service nor a task names is deleted. */

@@ -23,11 +23,13 @@ TYPE(config_spec, "ConfigSpec",
 TYPE(secret, "Secret",
 	EMBED(head, "head", 1, object, object_head_type),
 	ROW(spec, "Spec", 2, FIELD_STRUCT, 0, true, &secret_spec_type, NULL),
-	STRING(content, "Content", 3, INTERNAL));
+	STRING(content, "Content", 3, INTERNAL),
+	U64(rotated_after, "RotatedAfter", 4, INTERNAL));
 TYPE(config, "Config",
 	EMBED(head, "head", 1, object, object_head_type),
 	ROW(spec, "Spec", 2, FIELD_STRUCT, 0, true, &config_spec_type, NULL),
-	STRING(content, "Content", 3, INTERNAL));
+	STRING(content, "Content", 3, INTERNAL),
+	U64(rotated_after, "RotatedAfter", 4, INTERNAL));
 #undef THIS
 
 #define THIS struct content

@@ -19,6 +19,10 @@
 /* The managers put this on the services of a preview. It names the source. */
 #define LABEL_PREVIEW "swarm.preview-of"
 #define LABEL_PREVIEW_EXPIRES "swarm.preview-expires"
+/* "true" exempts a service from isolation (core/api/isolation.h). The managers
+ * put OUTSIDE_AUTO on the other services of a new copy. */
+#define LABEL_OUTSIDE "swarm.outside"
+#define OUTSIDE_AUTO "auto"
 
 /* A task that had the data. */
 struct snapshot_use {

@@ -186,6 +186,10 @@
 	    "deployed or changed for this long; stack deploy --expires " \
 	    "sets this label", \
 	    .least = "1s", .most = "8760h"), \
+	ROW(LABEL_OUTSIDE, NULL, WORD, OUTSIDE_AUTO, \
+	    "With true, the service has outside access even in a preview " \
+	    "that has values of its source, or in a rehearsal of a restore", \
+	    .words = "auto or true"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
 	    "Set by swarm on the temporary services of a restore test; the " \
 	    "value is the name of the stack whose backups are tested"), \

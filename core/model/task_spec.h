@@ -152,6 +152,7 @@ struct container_spec {
 	LIST_OF(struct content_ref) certs;
 	struct host_config *host; /* see host_config_of() */
 	struct container_hooks post_start, pre_stop;
+	bool is_isolated; /* internal: see core/api/isolation.h */
 };
 
 struct resource_limits {

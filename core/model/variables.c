@@ -15,12 +15,15 @@ LOCAL_TYPE(variable, "Variable",
 	STRING(file, "File", 3, OMIT),
 	BOOL(is_from_shell, "FromShell", 4, OMIT),
 	BOOL(is_dropped, "Dropped", 5, OMIT),
-	BOOL(is_unset, "Unset", 6, OMIT));
+	BOOL(is_unset, "Unset", 6, OMIT),
+	STRING(source, "Source", 7, OMIT),
+	BOOL(is_source_missing, "SourceMissing", 8, OMIT));
 #undef THIS
 
 #define THIS struct variables
 TYPE(variables, "Variables",
-	LIST(all, "All", 1, 0, variable));
+	LIST(all, "All", 1, 0, variable),
+	STRINGS(contents, "Contents", 2, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -42,6 +45,15 @@ variables_find(const struct variables *v, const char *file, const char *name)
 		       ? NULL
 		       : bsearch(&key, v->all.v, v->all.count, sizeof(key),
 				 by_file_and_name);
+}
+
+bool
+variables_lose_source(const struct variable *was, const struct variable *now)
+{
+	return was != NULL && !str_empty(was->value) &&
+	       (now->is_dropped || now->is_unset) &&
+	       !str_eq(now->value, was->value) &&
+	       (was->is_from_shell || now->is_source_missing);
 }
 
 static void

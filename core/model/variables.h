@@ -15,9 +15,17 @@ struct variable {
 	bool is_from_shell; /* and not from .env or --env-file */
 	bool is_dropped; /* in a request: the file's default took its place */
 	bool is_unset;	 /* and not merely empty; the file has no default */
+	/* The .env or --env-file that set it, relative to the project. Empty
+	 * for the shell, and for releases before 0.8.0. */
+	const char *source;
+	/* In a request: the source of the deployed value was not read. */
+	bool is_source_missing;
 };
 struct variables {
 	LIST_OF(struct variable) all;
+	/* In a response: the names of the secrets and configs whose data was
+	 * kept when the stack was removed. */
+	struct strings contents;
 };
 extern const struct type variables_type;
 
@@ -25,6 +33,10 @@ extern const struct type variables_type;
  */
 const struct variable *variables_find(const struct variables *v,
 				      const char *file, const char *name);
+/* Returns whether now loses the value of was only because the source of that
+ * value is absent, and not because a user has deleted its line. */
+bool variables_lose_source(const struct variable *was,
+			   const struct variable *now);
 /* Returns what a stack keeps after a deployment with used. kept may be NULL.
  * The result is in a, and points into both. */
 struct variables *variables_merge(const struct variables *kept,

@@ -541,6 +541,8 @@ view_is_internal(const struct view *v, const struct task *t)
 {
 	uint32_t internal = 0;
 
+	if (t->spec.container != NULL && t->spec.container->is_isolated)
+		return true;
 	/* A container that was created without networks keeps its way out. */
 	if (t->standalone != NULL && str_empty(t->standalone->network) &&
 	    t->networks.count > 0 &&

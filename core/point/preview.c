@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
@@ -488,81 +487,6 @@ begin_copy(struct copying *w, struct err *e)
 	return 0;
 }
 
-static bool
-is_secret_of(const struct state *s, const char *stack, const struct content *c)
-{
-	state_each (struct content_owner, o, s, OBJECT_SECRET) {
-		const struct bytes *data = &control_secret_content(s, o)->data;
-
-		if (str_eq(stack_of(&o->head), stack) &&
-		    data->len == c->data.len &&
-		    memcmp(data->p, c->data.p, data->len) == 0)
-			return true;
-	}
-	return false;
-}
-
-static const struct content *
-content_of(const struct control *c, const char *id)
-{
-	for (size_t i = 0; i < c->ret->tx.count; i++) {
-		const struct content *x = c->ret->tx.ops[i].object;
-
-		if (x != NULL && c->ret->tx.ops[i].type == OBJECT_CONTENT &&
-		    str_eq(x->head.id, id))
-			return x;
-	}
-	return state_get(c->env->state, OBJECT_CONTENT, str_or(id, ""));
-}
-
-static bool
-reads(const struct state *s, const char *stack, const char *secret_id)
-{
-	const struct content_owner *o = state_get(s, OBJECT_SECRET, secret_id);
-
-	state_each (struct service, x, s, OBJECT_SERVICE)
-		if (o != NULL && str_eq(stack_of(&x->head), stack) &&
-		    control_secret_is_used(&x->spec, o))
-			return true;
-	return false;
-}
-
-/* With the source's secrets, the preview may send real mail, or charge real
- * cards. */
-static void
-warn_of_secrets(struct copying *w)
-{
-	const struct tx *tx = &w->c->ret->tx;
-	struct strings seen = { 0 };
-
-	for (size_t i = 0; i < tx->count; i++) {
-		const struct service *s = tx->ops[i].object;
-		const struct ref_list l = control_secret_list_of(
-			s != NULL && tx->ops[i].type == OBJECT_SERVICE
-				? s->spec.task.container
-				: NULL,
-			OBJECT_SECRET);
-
-		for (uint32_t k = 0; k < l.count; k++) {
-			const struct content *c =
-				content_of(w->c, l.v[k].content);
-
-			if (c == NULL || l.v[k].is_parcel ||
-			    strings_has(&seen, l.v[k].name) ||
-			    (!is_secret_of(w->v.state, w->source, c) &&
-			     !reads(w->v.state, w->source, l.v[k].id)))
-				continue;
-			*array_push(&seen, w->c->a) = l.v[k].name;
-			warn(w,
-			     arena_printf(w->c->a,
-					  "Secret %s is the same as in %s: the "
-					  "preview can access everything that "
-					  "this secret grants.",
-					  l.v[k].name, w->source));
-		}
-	}
-}
-
 /* A stack that was removed may have left its only data under this name. */
 static int
 check_leftovers(struct copying *w, struct err *e)
@@ -685,8 +609,6 @@ preview_amend(struct control *c, struct stack_answer *said)
 		said->fill = running->head.id;
 	else if (r == 0 && !ends)
 		r = begin_copy(&w, &e);
-	if (r == 0 && !ends)
-		warn_of_secrets(&w);
 	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
 	if (r == -EACCES)
 		control_error(c->ret, 403, "%s", e.msg);

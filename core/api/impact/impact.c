@@ -9,6 +9,7 @@
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
 #include "core/manager/feature.h"
+#include "core/manager/remains.h"
 #include "core/model/stack/behavior.h"
 
 #define REPORTED_MAX 100 /* impacts that stop nothing; more are left out */
@@ -58,6 +59,8 @@ static const struct {
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_values, FACT, STOPS_SOME },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_unnamed, HINT, STOPS_SOME },
 	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, FACT, STOPS_SOME },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_removed_secrets, FACT,
+	  STOPS_ALL },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, FACT, STOPS_SOME },
 	{ IMPACT_DOWNTIME, OBJECT_NODE, impact_on_records, FACT, STOPS_SOME },
 	{ IMPACT_DOWNTIME, OBJECT_SERVICE, impact_on_uptime, FACT, STOPS_SOME },
@@ -223,7 +226,7 @@ impact_last_entry(const struct state *s, const char *stack)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct stack_entry *e = all.v[i];
 
-		if (str_eq(e->stack, stack) &&
+		if (str_eq(e->stack, stack) && !remains_is(e) &&
 		    (last == NULL || e->number > last->number))
 			last = e;
 	}

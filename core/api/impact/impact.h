@@ -44,6 +44,13 @@ int64_t impact_asked_at(const struct control *c);
 /* Returns the newest entry of the stack's history, or NULL. */
 const struct stack_entry *impact_last_entry(const struct state *s,
 					    const char *stack);
+/* Returns the remains of the request's stack (core/manager/remains.h), or NULL.
+ * They are only for admins, and not for previews. */
+const struct stack_entry *impact_remains(const struct control *c);
+/* Returns them only if c is a deployment that continues the removed stack. */
+const struct stack_entry *impact_continued_remains(const struct control *c);
+/* Returns the variables that the deployment c replaces, or NULL. */
+const struct variables *impact_stored_variables(const struct control *c);
 /* Preserves a manually scaled replica count of a stack's service if to, which
  * has no defaults applied yet, specifies none. Adds a note about that to the
  * list. */

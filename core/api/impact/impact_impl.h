@@ -41,8 +41,8 @@ impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 impact_fn impact_on_runs, impact_on_undeclared, impact_of_drain,
 	impact_of_early_run, impact_on_rollback;
 impact_fn impact_on_values, impact_on_unnamed, impact_on_secret,
-	impact_on_replicas, impact_on_uptime, impact_of_crowding,
-	impact_of_checks, impact_of_modes;
+	impact_on_removed_secrets, impact_on_replicas, impact_on_uptime,
+	impact_of_crowding, impact_of_checks, impact_of_modes;
 
 /*
  * Docker neither refuses nor waits, and its client cannot accept an impact.

@@ -39,6 +39,7 @@ static const char *const listed[] = {
 	CONTAINER "Secrets", /* contents.c checks which */
 	CONTAINER "Configs",
 	CONTAINER "Certs.Content",
+	CONTAINER "Isolated", /* the leader decides it */
 	NULL,
 };
 

@@ -59,6 +59,9 @@ is_fine_label(const struct comparison *w, const struct kv *label,
 		return str_eq(label->value, w->stack);
 	if (str_eq(label->key, LABEL_BACKUP) || str_eq(label->key, LABEL_DRILL))
 		return str_eq(label->value, "off");
+	if (str_eq(label->key, LABEL_OUTSIDE) &&
+	    str_eq(label->value, OUTSIDE_AUTO))
+		return true;
 	for (size_t i = 0; i < ARRAY_LEN(own_labels); i++)
 		if (str_starts(label->key, own_labels[i]))
 			return true;

@@ -10,6 +10,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/homes/heritage.h"
 #include "core/manager/job.h"
+#include "core/manager/rotation.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/revision.h"
@@ -124,6 +125,18 @@ was_member(const struct stack_work *w, const struct revision *r)
 	return str_eq(kvs_get(&r->spec.labels, STACK_LABEL), w->name);
 }
 
+static void
+keep_secrets(struct stack_work *w, struct service_spec *spec)
+{
+	const struct strings kept = rotation_keep(
+		w->branch, spec, &w->c->r->params.accept, w->c->a);
+
+	for (uint32_t i = 0; i < kept.count; i++)
+		strings_add(&w->warnings, w->c->a,
+			    arena_printf(w->c->a, "The %s.",
+					 rotation_advice(kept.v[i], w->c->a)));
+}
+
 static struct way_back
 prepare(struct stack_work *w, const struct stack_undo *u,
 	const struct revision *was)
@@ -135,8 +148,10 @@ prepare(struct stack_work *w, const struct stack_undo *u,
 	const void *other;
 
 	/* A service that has taken its name since is noted as a problem. */
-	if (was_member(w, was))
+	if (was_member(w, was)) {
 		(void)stack_find(w, OBJECT_SERVICE, was->spec.name, &other);
+		keep_secrets(w, &b.to->spec);
+	}
 	for (uint32_t i = 0; i < t->networks.count; i++)
 		t->networks.v[i].target =
 			network_now(w, u, t->networks.v[i].target);
@@ -194,24 +209,6 @@ create_again(struct stack_work *w, struct revision *r)
 	stack_foresee(w, object_ref(made));
 }
 
-/* The stack's own secrets are among the changes. */
-static void
-warn_of_old_secrets(struct stack_work *w, const struct service_spec *spec)
-{
-	state_each (struct content_owner, o, w->branch, OBJECT_SECRET)
-		if (!str_eq(stack_of(&o->head), w->name) &&
-		    control_secret_is_outdated(spec, o))
-			strings_add(
-				&w->warnings, w->c->a,
-				arena_printf(w->c->a,
-					     "Service %s gets an earlier value "
-					     "of secret %s. If that value has "
-					     "leaked, run: swarm secret update "
-					     "--forget %s FILE",
-					     spec->name, o->spec.name,
-					     o->spec.name));
-}
-
 /* An unchanged service may have failed because of the version that is being
  * rolled back. */
 static void
@@ -264,8 +261,6 @@ return_to(struct stack_work *w, const struct service *from,
 			      e.msg);
 		return;
 	}
-	if (str_eq(stack_of(&from->head), w->name))
-		warn_of_old_secrets(w, &to->spec);
 	next = spec_change_back(state, from, to, w->env.now.wall_ns);
 	if (!runs)
 		spec_change_keep_run(next, from);

@@ -1,5 +1,6 @@
 /* run.c - makes a one-off task from a service of a stack; see
  * core/protocol/one_off.h. */
+#include "core/api/isolation.h"
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
@@ -155,6 +156,7 @@ control_stack_run(struct control *c)
 	struct service_spec spec;
 	struct strings warnings;
 	struct one_off o;
+	struct err e;
 
 	if (s == NULL || !control_body(c, &one_off_type, &o) ||
 	    !is_released(c, s))
@@ -166,6 +168,10 @@ control_stack_run(struct control *c)
 	if (o.task != NULL && !take_template(c, s, o.task, &spec))
 		return;
 	one_off_apply(&o, spec.task.container, c->a);
+	if (isolation_complete(c, &spec, &e) < 0) { /* for its own variables */
+		control_error(c->ret, 400, "%s", e.msg);
+		return;
+	}
 	name_mounts(c, s, spec.task.container);
 	warnings = stopped_needs(c, s);
 	if (o.task == NULL)

@@ -1,8 +1,10 @@
 /* secret.c - the secrets and configs of a stack. */
+#include "core/api/impact/impact.h"
 #include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/remains.h"
 #include "core/protocol/volume/parcel.h"
 #include "core/state/tags.h"
 
@@ -78,9 +80,22 @@ change(struct stack_work *w, const struct content_owner *from,
 	take(w, &tx);
 }
 
+/* Returns the data that was kept when the stack was removed, or none. */
+static struct bytes
+kept_data(const struct stack_work *w, enum object_type type, const char *name)
+{
+	const struct stack_entry *e = impact_remains(w->c);
+	const struct content_owner *o =
+		e != NULL ? remains_owner(e, type, name) : NULL;
+
+	for (uint32_t i = 0; o != NULL && i < w->want->services.count; i++)
+		if (remains_fit(e, &w->want->services.v[i].spec))
+			return control_secret_content(w->branch, o)->data;
+	return (struct bytes){ 0 };
+}
+
 static void
-deploy(struct stack_work *w, enum object_type type,
-       const struct content_spec *spec)
+deploy(struct stack_work *w, enum object_type type, struct content_spec *spec)
 {
 	struct stack_part p;
 	const void *from;
@@ -89,6 +104,8 @@ deploy(struct stack_work *w, enum object_type type,
 
 	if (!stack_find(w, type, spec->name, &from))
 		return;
+	if (from == NULL && spec->data.len == 0)
+		spec->data = kept_data(w, type, spec->name);
 	stack_part_begin(w, &p);
 	if (from == NULL || spec->data.len > 0)
 		r = control_secret_check(type, spec, &e);

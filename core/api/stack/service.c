@@ -6,6 +6,7 @@
 
 #include "core/api/cronjob.h"
 #include "core/api/impact/impact.h"
+#include "core/api/isolation.h"
 #include "core/api/rights/rights.h"
 #include "core/api/stack/stack.h"
 #include "core/base/check.h"
@@ -17,6 +18,7 @@
 #include "core/manager/spec_change.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/naming.h"
+#include "core/model/point.h"
 #include "core/model/schedule.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
@@ -264,10 +266,46 @@ take_cronjob(struct stack_work *w, const struct service *from,
 	return stack_part_end(w, &p, OBJECT_SERVICE, spec->name);
 }
 
+static struct isolation
+decide_isolation(struct stack_work *w)
+{
+	LIST_OF(const void *) specs = { 0 };
+
+	for (uint32_t i = 0; i < w->want->services.count; i++)
+		*array_push(&specs, w->c->a) = &w->want->services.v[i].spec;
+	return isolation_decide(w->c, w->name,
+				(struct object_span){ specs.v, specs.count },
+				w->branch);
+}
+
+/* Returns false if the service was refused. The notice is given only when the
+ * isolation begins. */
+static bool
+isolate(struct stack_work *w, const struct isolation *x,
+	const struct service *from, struct service_spec *spec)
+{
+	struct err e;
+
+	if (isolation_apply(w->c, x, spec, &e) < 0) {
+		stack_problem(w, OBJECT_SERVICE, spec->name, 400, "%s", e.msg);
+		return false;
+	}
+	if (spec->task.container->is_isolated &&
+	    (from == NULL || !from->spec.task.container->is_isolated))
+		strings_add(&w->warnings, w->c->a,
+			    arena_printf(w->c->a,
+					 "Stack %s has no outside access, "
+					 "because %s. To allow it for a "
+					 "service, set " LABEL_OUTSIDE
+					 "=true in its deploy.labels.",
+					 w->name, x->reason));
+	return true;
+}
+
 /* Returns false if the service was refused. */
 static bool
-prepare(struct stack_work *w, struct stack_service *x,
-	const struct service **from)
+prepare(struct stack_work *w, const struct isolation *isolation,
+	struct stack_service *x, const struct service **from)
 {
 	const char *name = x->spec.name;
 	struct stack_part p;
@@ -281,7 +319,8 @@ prepare(struct stack_work *w, struct stack_service *x,
 				       &x->spec); /* the reply reports that */
 	if (!stack_part_end(w, &p, OBJECT_SERVICE, name) ||
 	    !stack_find(w, OBJECT_SERVICE, name, &found) ||
-	    !take_cronjob(w, found, &x->spec))
+	    !take_cronjob(w, found, &x->spec) ||
+	    !isolate(w, isolation, found, &x->spec))
 		return false;
 	*from = found;
 	stack_tie_to_gateway(w, *from, &x->spec);
@@ -437,9 +476,10 @@ stack_services(struct stack_work *w)
 	const struct service **from =
 		arena_array(w->c->a, s->services.count, sizeof(*from));
 	bool *ready = arena_array(w->c->a, s->services.count, sizeof(*ready));
+	const struct isolation isolation = decide_isolation(w);
 
 	for (uint32_t i = 0; i < s->services.count; i++)
-		ready[i] = prepare(w, &s->services.v[i], &from[i]);
+		ready[i] = prepare(w, &isolation, &s->services.v[i], &from[i]);
 	stack_recreate(w, from);
 	for (uint32_t i = 0; i < s->services.count; i++)
 		if (ready[i] && has_good_id(w, &s->services.v[i]))

@@ -160,6 +160,8 @@ read_line(struct reader *r)
 	rc = read_value(r, name, &value);
 	if (rc == 0)
 		map_put(&r->v->files, name, (void *)(uintptr_t)value);
+	if (rc == 0 && r->v->sources != NULL)
+		kept_note_name(r->v->sources, name);
 	return rc;
 }
 

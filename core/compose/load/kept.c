@@ -7,11 +7,27 @@
 #include "core/codec/strings.h"
 #include "core/compose/path.h"
 
+void
+kept_init(struct kept *k, const struct compose_input *in,
+	  struct compose_project *project, struct arena *a)
+{
+	*k = (struct kept){ in, project, .a = a };
+	map_init(&k->places, 0);
+	map_init(&k->sources, 0);
+}
+
+void
+kept_fini(struct kept *k)
+{
+	map_fini(&k->places);
+	map_fini(&k->sources);
+}
+
 static const struct variable *
 find(struct kept *k, const char *file, const char *name)
 {
 	if (!k->has_asked && k->in->variables != NULL &&
-	    k->project->deployed.count > 0)
+	    !str_empty(k->project->name))
 		k->had = k->in->variables(k->in->ctx, k->project->name, k->a);
 	k->has_asked = true;
 	return variables_find(k->had, file, name);
@@ -44,9 +60,14 @@ kept_value(struct kept *k, const char *asked, const char *value,
 	const char *name = arena_strdup(k->a, asked);
 	const struct variable *had = value == NULL ? find(k, "", name) : NULL;
 	const bool had_value = had != NULL && !str_empty(had->value);
+	const bool is_from_shell = kvs_get(&k->in->env, name) != NULL;
 	const struct variable own = {
-		name, str_or(value, ""),
-		.is_from_shell = kvs_get(&k->in->env, name) != NULL,
+		name,
+		str_or(value, ""),
+		.is_from_shell = is_from_shell,
+		.source = is_from_shell ? NULL : map_get(&k->sources, name),
+		.is_source_missing = had_value && !str_empty(had->source) &&
+				     !strings_has(&k->files_read, had->source),
 		.is_dropped = value == NULL && use == KEPT_WITH_DEFAULT,
 		.is_unset = value == NULL && use == KEPT_PLAIN
 	};
@@ -57,9 +78,24 @@ kept_value(struct kept *k, const char *asked, const char *value,
 			name_list_add(&k->taken, k->a, name);
 		return had->value;
 	}
-	if (note(k, name, own) && had_value && own.is_dropped)
-		name_list_add(&k->defaulted, k->a, name);
+	(void)note(k, name, own);
 	return value;
+}
+
+/* The row has the deployed value only if all of its defaults have. */
+void
+kept_note_default(struct kept *k, const char *name, const char *text)
+{
+	const struct variable *had = variables_find(k->had, "", name);
+	const uint32_t *at = map_get(&k->places, name);
+
+	if (had == NULL || at == NULL ||
+	    !k->project->variables.all.v[*at].is_dropped)
+		return;
+	if (!str_eq(text, had->value))
+		strings_add(&k->changed, k->a, name);
+	else if (!strings_has(&k->changed, name))
+		k->project->variables.all.v[*at].value = had->value;
 }
 
 /* Returns the same for each checkout of the project. */
@@ -72,6 +108,20 @@ file_key(const struct kept *k, const char *path)
 		arena_printf(k->a, "%s/", compose_folder(k->in, k->a));
 
 	return str_starts(whole, top) ? whole + strlen(top) : path;
+}
+
+void
+kept_note_source(struct kept *k, const char *path)
+{
+	*array_push(&k->files_read, k->a) = file_key(k, path);
+}
+
+void
+kept_note_name(struct kept *k, const char *name)
+{
+	(void)map_put(
+		&k->sources, name,
+		(void *)(uintptr_t)k->files_read.v[k->files_read.count - 1]);
 }
 
 static bool
@@ -123,11 +173,4 @@ kept_add_notices(const struct kept *k, struct strings *notices)
 					 "These variables are not set here, "
 					 "and keep their deployed values: %s",
 					 name_list_text(&k->taken, k->a)));
-	if (k->defaulted.count > 0)
-		strings_add(notices, k->a,
-			    arena_printf(k->a,
-					 "These variables are no longer set, "
-					 "so the file's defaults replace their "
-					 "deployed values: %s",
-					 name_list_text(&k->defaulted, k->a)));
 }

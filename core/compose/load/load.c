@@ -48,7 +48,13 @@ read_variables(struct loader *l, const struct source *s, const char *path,
 	if (rc < 0)
 		return err_set(l->e, -EINVAL, "%.150s: %s", path, why.msg);
 	l->kept.has_dotenv |= s->up == NULL;
-	return dotenv_read(path, text.p, text.len, s->vars, l->e);
+	if (l->kept.in != NULL) { /* only compose_load() keeps variables */
+		kept_note_source(&l->kept, path);
+		s->vars->sources = &l->kept;
+	}
+	rc = dotenv_read(path, text.p, text.len, s->vars, l->e);
+	s->vars->sources = NULL;
+	return rc;
 }
 
 int
@@ -359,11 +365,10 @@ compose_load(const struct compose_input *in, struct arena *a, struct doc **ret,
 	l.project = in->project != NULL ? in->project : &unwanted;
 	map_init(&l.parsed, 0);
 	map_init(&l.extended, 0);
-	l.kept = (struct kept){ in, l.project, .a = a };
-	map_init(&l.kept.places, 0);
+	kept_init(&l.kept, in, l.project, a);
 	rc = load_all(&l, &v, ret);
 	kept_add_notices(&l.kept, notices);
-	map_fini(&l.kept.places);
+	kept_fini(&l.kept);
 	name_unset(&l, &v); /* it may be why a value is refused */
 	map_fini(&l.extended);
 	map_fini(&l.parsed);

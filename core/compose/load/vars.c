@@ -114,6 +114,18 @@ fail_missing(struct expansion *x, const char *name, const char *s,
 		       *why != '\0' ? ": " : "", why);
 }
 
+static int
+put_default(struct expansion *x, const char *name, const char *s,
+	    const char *end, uint32_t depth)
+{
+	const size_t before = x->out.len;
+	const int rc = put_text(x, s, end, depth);
+
+	if (rc == 0 && x->v->kept != NULL)
+		kept_note_default(x->v->kept, name, buf_cstr(&x->out) + before);
+	return rc;
+}
+
 /* Expands what is between "${" and "}". */
 static int
 put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
@@ -138,7 +150,7 @@ put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
 	switch (*s++) {
 	case '-':
 		return is_set ? put_value(x, name, value)
-			      : put_text(x, s, end, depth);
+			      : put_default(x, name, s, end, depth);
 	case '+':
 		return is_set ? put_text(x, s, end, depth) : 0;
 	case '?':

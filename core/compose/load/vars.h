@@ -40,7 +40,8 @@ struct vars {
 		*unset_at[VARS_NAMED_MAX]; /* where the first ones are used */
 	const char *place; /* of the text that is expanded: "a.yml:3: name" */
 	size_t bytes;
-	struct kept *kept; /* NULL: no value is noted, or taken from there */
+	struct kept *kept;    /* NULL: no value is noted, or taken from there */
+	struct kept *sources; /* notes the names of the file that is read */
 };
 
 void vars_init(struct vars *v, struct vars *up, const struct kvs *client,

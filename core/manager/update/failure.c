@@ -254,7 +254,8 @@ roll_back(struct work *k, const struct task *t)
 			     "; there is no earlier spec to roll back to");
 		return false;
 	}
-	if (revision_earlier(k->m->state, k->s, &k->p->arena, &to, &e) < 0) {
+	if (revision_earlier(k->m->state, k->s, &k->p->arena, &to, &e) < 0 ||
+	    revision_keep_secrets(k->m->state, k->s, &to, NULL, &e) < 0) {
 		update_pause(k, t,
 			     arena_printf(&k->p->arena,
 					  "; it cannot be rolled back: %s",

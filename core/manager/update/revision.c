@@ -1,9 +1,12 @@
 /* revision.c - see revision.h. */
 #include "core/manager/update/revision.h"
 
+#include <errno.h>
+
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/rotation.h"
 #include "core/manager/validate/validate.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
@@ -155,4 +158,22 @@ revision_earlier(const struct state *state, const struct service *s,
 	if (r == 0)
 		*ret = to;
 	return r;
+}
+
+/* Such a rollback would also replace the tasks that still work. */
+int
+revision_keep_secrets(const struct state *state, const struct service *s,
+		      struct revision *to, const struct strings *accepted,
+		      struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct strings kept =
+		rotation_keep(state, &to->spec, accepted, &a);
+
+	if (kept.count == 0 ||
+	    !model_equal(&service_spec_type, &s->spec, &to->spec) ||
+	    !image_pin_agrees(revision_pinned(state, s).pin, to->pin))
+		return 0;
+	return err_set(e, -EINVAL, "only a secret has changed, and %s",
+		       rotation_advice(kept.v[0], &a));
 }

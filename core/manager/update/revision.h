@@ -31,6 +31,11 @@ bool revision_has_earlier(const struct service *s);
  */
 int revision_earlier(const struct state *state, const struct service *s,
 		     struct arena *a, struct revision *ret, struct err *e);
+/* Applies rotation_keep() to that version. Fails with -EINVAL if nothing is
+ * left to roll back then. accepted may be NULL. */
+int revision_keep_secrets(const struct state *state, const struct service *s,
+			  struct revision *to, const struct strings *accepted,
+			  struct err *e);
 
 /* Returns whether the current or the last working version of any service names
  * the network, which therefore must stay although it was removed. */

@@ -341,8 +341,7 @@ static const struct flag update_flags[] = {
 	ACCEPT,
 	DETACH("the services are updated"),
 	FLAG("forget", 0, FLAG_BOOL,
-	     "Discard its earlier values, so that a rollback cannot restore "
-	     "them"),
+	     "Delete its earlier values from the revisions and restore points"),
 	LABEL("label-add", 0),
 	FLAG("label-rm", 0, FLAG_LIST, "Delete the label with this key"),
 	NO_PROGRESS,

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
@@ -215,15 +214,21 @@ ask_variables(void *ctx, const char *stack, struct arena *a)
 	struct loading *l = ctx;
 	struct variables *ret = arena_alloc(a, sizeof(*ret));
 	owned(buf_fini) struct buf body = { .secret = true };
+	const bool is_deployed = l->project.deployed.count > 0;
 	struct err e;
-	const int r = cli_ask(l->cli, "GET",
-			      cli_path(l->cli,
-				       arena_printf(a, "/stacks/%s/history",
-						    cli_escape(l->cli, stack)),
-				       &(struct params){ .variables = true }),
-			      NULL, &body, &e);
+	int r;
 
-	if (r < 0 && r != -ENOENT && r != -EEXIST) {
+	/* A new preview gets nothing from a removed stack of its name. */
+	if (!is_deployed && (l->source != NULL || l->asked_rc < 0))
+		return NULL;
+	r = cli_ask(l->cli, "GET",
+		    cli_path(l->cli,
+			     arena_printf(a, "/stacks/%s/history",
+					  cli_escape(l->cli, stack)),
+			     &(struct params){ .variables = true }),
+		    NULL, &body, &e);
+	if (r < 0 && r != -ENOENT && r != -EEXIST &&
+	    (is_deployed || r != -EACCES)) {
 		l->asked_rc = r;
 		l->asked = e;
 	}
@@ -495,38 +500,6 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
 	return r == 0 && o->edit_stack != NULL ? o->edit_stack(o, f, a, e) : r;
 }
 
-/* A copy that gets the credentials of production can send mail to its
- * customers.
- */
-static void
-warn_of_shared_variables(const struct compose_input *in, struct arena *a,
-			 struct strings *notices)
-{
-	const struct loading *l = in->ctx;
-	const struct variables *v = &in->project->variables;
-	struct name_list names = { 0 };
-
-	if (l->source == NULL || in->project->deployed.count > 0)
-		return;
-	for (uint32_t i = 0; i < v->all.count; i++) {
-		const struct variable *x = &v->all.v[i];
-
-		if (!str_empty(x->value) && !x->is_from_shell &&
-		    (str_empty(x->file) ? in->env_file_count == 0
-					: str_eq(x->file, ".env")))
-			name_list_add(&names, a, x->name);
-	}
-	if (names.count > 0)
-		strings_add(
-			notices, a,
-			arena_printf(a,
-				     "Warning: this copy of %s gets %s from "
-				     ".env. If these are production "
-				     "credentials, give it its own, for "
-				     "example with --env-file.",
-				     l->source, name_list_text(&names, a)));
-}
-
 int
 stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 	   struct stack_files *ret, struct err *e)
@@ -548,8 +521,6 @@ stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0)
 		r = convert(ret, a, &notices, e);
-	if (r == 0)
-		warn_of_shared_variables(in, a, &notices);
 	if (ret->archive.tree == NULL && deploys)
 		ret->stack.origin = in->project->origin;
 	ret->base = base_of(in->ctx, ret->stack.name);

@@ -297,7 +297,7 @@ def test_a_preview_has_a_copy_and_takes_only_that_away():
         s.point()
         s.write("noon")
         out = s.version(2, "--data-from", "shop", name="pr7", start="cp /d/f /d/seen")
-        check_in("Secret pr7_key is the same as in shop", out)
+        check_in("no outside access, because the secret pr7_key has a value of shop", out)
         check(s.sh("pr7_web", "cat /d/seen") == "noon", "it started without its data")
         s.write("trial", "pr7")
         check_in("keeps its data", s.version(3, "--data-from", "shop", name="pr7"))

@@ -157,7 +157,7 @@ def test_a_secret_is_only_in_memory_and_goes_with_the_task():
         change(m, "pw", second)
         wait_for("they have the new one", lambda: has(c, second))
         leaks.search(c, image, old, new)
-        m.swarm("service", "rollback", "--detach", "web")
+        m.swarm("service", "rollback", "--detach", "--accept", "value:pw", "web")
         wait_for("they have the old one again", lambda: has(c, first))
         wait_for("the new one is gone", lambda: not keepers(c, new))
         m.swarm("service", "rm", "web")

@@ -39,7 +39,7 @@ def shop(banner="sale", volume="one", **top):
 
 
 def pipeline(program):
-    """What a script for 0.4.0 does to an unprotected stack. Nothing is refused or waits."""
+    """What a script for 0.4.0 does to an unprotected stack. Only lost values are refused."""
     deploy = "stack deploy -q -c compose.yml shop"
     with Team() as c:
         a = Client(c, program)
@@ -48,7 +48,8 @@ def pipeline(program):
         a.run("exec shop_db touch /data/row")
         a.run("stack run -d --stack shop web sleep 1000")
         a.put("compose.yml", shop(banner="", volume="two"))
-        check_in("shop_db would start without its data", a.run(deploy))
+        check_in("--accept value:MAINTENANCE", a.run(deploy, 1))
+        check_in("shop_db would start without its data", a.run(deploy + " --accept value"))
         check_in("BANNER=", a.env())
         a.run("stack rollback -q shop")
         a.run("exec shop_db test -e /data/row")
@@ -134,7 +135,8 @@ def test_a_stored_variable_only_stands_in_for_a_missing_file():
         a.put(".env", "TITLE=shop\nDEBUG=1\n")
         a.run("stack deploy -q", ONCE=1)
         os.remove(a.dir + "/.env")
-        check_in("ONCE is no longer set", a.run("stack deploy -q"))
+        check_in("ONCE is no longer set", a.run("stack deploy -q", 1))
+        a.run("stack deploy -q --accept value:ONCE")
         check({"TITLE=shop", "DEBUG=1"} <= set(a.env()) and "ONCE=1" not in a.env(), a.env())
         a.put(".env", "TITLE=shop\n")
         a.run("stack deploy -q")

@@ -260,7 +260,7 @@ T(the_same_spec_changes_nothing)
 	world_close(&w);
 }
 
-T(new_data_reaches_the_services_and_a_rollback_returns_the_old)
+T(new_data_reaches_the_services_and_the_old_returns_on_request)
 {
 	static const char web[] =
 		SERVICE("web", SECRETS(REF("", "db", FILE_AS("a"))));
@@ -284,7 +284,8 @@ T(new_data_reaches_the_services_and_a_rollback_returns_the_old)
 	EQ_STR(ref_of(&s->spec)->content, new);
 	EQ_STR(ref_of(s->previous_spec)->content, old);
 	OK(world_service(&w, "other")->previous_spec == NULL);
-	EQ(update(&w, "web", "&rollback=previous", NULL), 200);
+	EQ(update(&w, "web", "&rollback=previous", NULL), 400);
+	EQ(update(&w, "web", "&rollback=previous&accept=value:db", NULL), 200);
 	s = world_service(&w, "web");
 	EQ_STR(ref_of(&s->spec)->content, old);
 	EQ_STR(ref_of(s->previous_spec)->content, new);
@@ -311,7 +312,8 @@ T(a_removed_secret_stays_in_the_specs_that_have_it)
 	   201);
 	EQ(update(&w, "web", "", SERVICE("web", "\"TTY\":true")), 200);
 	EQ(ask(&w, "DELETE", "/secrets/db", NULL), 204);
-	EQ(update(&w, "web", "&rollback=previous", NULL), 200);
+	EQ(update(&w, "web", "&rollback=previous", NULL), 409);
+	EQ(update(&w, "web", "&rollback=previous&accept=value:db", NULL), 200);
 	EQ(update(&w, "web", "",
 		  arena_printf(&w.arena,
 			       SERVICE("web",

@@ -113,6 +113,15 @@ static const char *const unmarked[] = {
 	/* An older leader says nothing about the hosts' firewalls. */
 	"ChecksReport.Exposed", "ExposedPort.Number", "ExposedPort.IsUDP",
 	"ExposedPort.Address", "ExposedPort.Verdict",
+	/* Without it, a rollback restores a replaced secret, as it did before. */
+	"Secret.RotatedAfter",
+	"Config.RotatedAfter",
+	/* Without them, a missing variable counts as removed, as it did before.
+	 */
+	"Variable.Source",
+	"Variable.SourceMissing",
+	/* It is only in a response, and an older client skips it. */
+	"Variables.Contents",
 	"",
 };
 
