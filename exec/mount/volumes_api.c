@@ -64,6 +64,14 @@ name_matches(const struct strings *parts, const char *name)
 	return false;
 }
 
+/* A volume that stores a project's path stands for a bind mount, which Docker
+ * never prunes. */
+static bool
+is_dangling(const struct volume *v, const struct kvs *used)
+{
+	return kvs_get(used, v->name) == NULL && path_volume_kind(v->name) == 0;
+}
+
 static bool
 is_selected(const struct filters *f, const struct volume *v,
 	    const struct kvs *used)
@@ -75,8 +83,7 @@ is_selected(const struct filters *f, const struct volume *v,
 	    !filters_match_labels(f, "label", &v->labels))
 		return false;
 	return dangling == NULL || dangling->count == 0 ||
-	       image_reply_bool(dangling->v[0]) ==
-		       (kvs_get(used, v->name) == NULL);
+	       image_reply_bool(dangling->v[0]) == is_dangling(v, used);
 }
 
 static int
@@ -275,7 +282,7 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 		struct volume v = read_volume(h->root, names.v[i], a);
 		struct removal w = { .purges = r->params.purge };
 
-		if (kvs_get(&h->used, v.name) == NULL && v.options.count == 0 &&
+		if (is_dangling(&v, &h->used) && v.options.count == 0 &&
 		    (is_anonymous(&v) ||
 		     (all && !h->is_needed(h->ctx, v.name))) &&
 		    filters_prune_labels(&f, &v.labels) &&

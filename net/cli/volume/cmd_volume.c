@@ -250,7 +250,8 @@ cmd_volume_prune(struct cli *cli, const struct parsed *p)
 	    !cli_confirm(
 		    cli,
 		    all ? "All volumes of this node that no container or "
-			  "service uses will be deleted, with their data."
+			  "service uses will be deleted, with their data. "
+			  "Project directories are kept."
 			: "This node's anonymous volumes that no container "
 			  "uses will be deleted, with their data."))
 		return CLI_OK; /* declining is not an error, as in Docker */

@@ -248,6 +248,8 @@ T(prune_takes_unused_volumes)
 	     "{\"Labels\":{\"com.docker.volume.anonymous\":\"\"}}");
 	make(root, "other", NULL);
 	make(root, "needed", NULL);
+	make(root, "shop_data.dir", "{\"Labels\":{\"a\":\"b\"}}");
+	make(root, "shop_acme.json.file", NULL);
 	for (size_t i = 0; i < ARRAY_LEN(pruned); i++) {
 
 		struct request r = { .params.filters = pruned[i].filters,
