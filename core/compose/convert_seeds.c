@@ -347,8 +347,7 @@ report_steps(const struct seed_work *w, const struct merge *m)
 		convert_notice(
 			w->p->c, at,
 			"the cluster keeps files that are missing here, "
-			"because git did not track them and they were not "
-			"uploaded from this checkout: %s; to delete them, "
+			"because git did not track them: %s; to delete them, "
 			"use \"swarm exec\"",
 			named(w, &m->absent));
 	if (m->is_new_choice && m->notes.replaced.count > 0)
@@ -378,7 +377,6 @@ foresee(struct seed_work *w, struct merge *ret)
 
 	seed_sort(&next, w->a);
 	next.notes = w->notes;
-	next.notes.checkout = w->p->site.checkout;
 	next.notes.is_project = *w->s->b->tail == '\0';
 	next.notes.is_partial = true;
 	*ret = merge_begin(&w->record, &next, w->a);
@@ -478,25 +476,6 @@ replace_conflicts(struct seed_work *w, struct merge *m)
 	return w->asks == ASKS ? 0 : -EIO;
 }
 
-/* Keeps the record's value unless it would change the merge, so that all
- * checkouts make the same seed of the same files. */
-static uint64_t
-checkout_for(const struct seed_work *w, const struct merge *m)
-{
-	const uint64_t own = w->p->site.checkout,
-		       had = w->record.notes.checkout;
-
-	for (uint32_t i = 0; i < m->items.count; i++) {
-		const struct merge_item *x = &m->items.v[i];
-
-		if (x->last != NULL && x->next == NULL &&
-		    x->last->origin != 0 &&
-		    (x->last->origin == own || x->last->origin == had))
-			return own;
-	}
-	return had;
-}
-
 /* Completes the notes, with which the node reaches the same decisions. */
 static void
 note_merge(struct seed_work *w, const struct merge *m)
@@ -531,7 +510,9 @@ check_merge(struct seed_work *w)
 	    (add_deletions(w, &m) && foresee(w, &m) < 0) ||
 	    replace_conflicts(w, &m) < 0)
 		return 0;
-	w->notes.checkout = checkout_for(w, &m);
+	/* Otherwise the note stays, so that the seed keeps its bytes. */
+	if (m.items.v[0].loses_files)
+		w->notes.checkout = 0;
 	if (m.conflicts.count > 0) {
 		const struct strings conflicts = m.conflicts;
 		const bool is_resolved = merge_resolve(&m, w->a);
@@ -561,7 +542,7 @@ check_arrival(struct seed_work *w)
 	}
 	if (r < 0 || w->asks != ASKS_FAILED)
 		return r;
-	w->notes.checkout = w->p->site.checkout;
+	w->notes.checkout = 0;
 	if (w->p->site.choices.count == 0 &&
 	    !(w->p->site.stops_at_conflicts && binds_have_seed(w->p, b) &&
 	      !w->p->site.may_skip_files)) {

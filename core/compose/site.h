@@ -60,10 +60,8 @@ struct site {
 	bool mounts_real_paths; /* where possible, even if it is protected */
 	bool stops_at_conflicts; /* even if the stack is unprotected */
 	bool is_selective;	 /* some deployed services keep their tasks */
-	/* Identifies this copy of the project; 0 if nothing does. */
-	uint64_t checkout;
-	struct strings choices; /* the values of --accept for conflicts */
-	bool is_archive;	/* the project's paths exist on no computer */
+	struct strings choices;	 /* the values of --accept for conflicts */
+	bool is_archive;	 /* the project's paths exist on no computer */
 	enum sight (*look)(void *ctx, const char *path);
 	bool (*is_folder)(void *ctx, const char *path);
 	/* Reads a file or folder of the project; of a large one, only

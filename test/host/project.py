@@ -43,6 +43,12 @@ class Project:
         with open(self.path(below)) as f:
             return f.read()
 
+    def track(self):
+        """Makes git track the files that the project has now."""
+        inside = self.host.inside if self.host else lambda *argv: subprocess.run(argv, check=True)
+        inside("git", "-C", self.folder, "init", "-q")
+        inside("git", "-C", self.folder, "add", ".")
+
     def stack(self, *args, ok=True):
         return self.swarm("stack", *args, ok=ok)
 

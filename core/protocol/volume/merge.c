@@ -323,14 +323,10 @@ is_to_be_spared(const struct merge *m, const struct merge_item *x)
 static bool
 was_deleted(const struct merge *m, const struct merge_item *x)
 {
-	const uint64_t origin = x->last->origin;
-
 	if (m->is_related && x->last->added_in > m->notes.serial)
 		return true;
-	return !m->is_rollback &&
-	       (origin == PARCEL_ORIGIN_GIT ||
-		(origin != 0 && origin == m->notes.checkout) ||
-		strings_has(&m->notes.deleted, x->path));
+	return !m->is_rollback && (x->last->origin == PARCEL_ORIGIN_GIT ||
+				   strings_has(&m->notes.deleted, x->path));
 }
 
 /* A journal is deleted or kept with its database: either one alone would be

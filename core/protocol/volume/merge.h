@@ -6,9 +6,9 @@
  *
  * - A file that the client has not changed stays as it is.
  * - A file that no service has changed follows the client.
- * - A file that the client lacks counts as deleted only if git tracked it, or
- *   if it came from the client's own checkout. Otherwise it stays. A rollback
- *   deletes the files that later seeds have created.
+ * - A file that the client lacks counts as deleted only if git tracked it.
+ *   Otherwise it stays. A rollback deletes the files that later seeds have
+ *   created.
  * - A file that both have changed differently is a conflict. With a conflict
  *   nothing is written, so the files of two databases are never mixed.
  * - An SQLite database and its journal count as one file: each side may have

@@ -23,8 +23,10 @@
  * name, and from the file's. */
 #define PARCEL_NAME_PART_MAX 22
 
-/* The origin of a file that git tracks. Larger values identify checkouts. */
+/* Whether git tracked a file when it was uploaded. Release 0.7.0 stored larger
+ * values for untracked files. */
 #define PARCEL_ORIGIN_GIT 1
+#define PARCEL_ORIGIN_UNTRACKED 2
 
 enum parcel_kind { PARCEL_FILE = 1, PARCEL_FOLDER, PARCEL_LINK };
 struct parcel_file {
@@ -40,8 +42,7 @@ struct parcel_file {
 	int64_t mtime_ns; /* of a seed; 0: the time of the copy */
 	bool is_later;	  /* in a record: the first copy did not have it */
 	uint64_t inode; /* of a seed: hard links share a number other than 0 */
-	/* Of a seed: PARCEL_ORIGIN_GIT, the checkout that uploaded the file, or
-	 * 0 if that is unknown. */
+	/* Of a seed: PARCEL_ORIGIN_*, or 0 if that is unknown. */
 	uint64_t origin;
 	/* In a record: the serial of the seed that created the file. */
 	uint64_t added_in;
@@ -62,9 +63,10 @@ struct parcel {
 			resolved; /* the node's version wins a conflict */
 		/* The seed's version wins, when this choice first arrives. */
 		struct strings replaced;
-		/* Files that the seed lacks are deleted if they have this
-		 * origin, or are in this list. */
+		/* Set only by release 0.7.0, whose nodes delete the missing
+		 * files with this origin. */
 		uint64_t checkout;
+		/* Files of unknown origin that are to be deleted. */
 		struct strings deleted;
 		/* "SERVICE@SERIAL" for each service that may still run with an
 		 * earlier seed. A record also lists those that no longer do. */

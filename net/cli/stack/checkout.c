@@ -20,7 +20,9 @@
 
 #define GIT_ANSWER_MAX (64U << 20)
 
-uint64_t
+/* Returns a number that survives a rename of the directory, but not a new clone
+ * at the same path. Returns 0 if the file system has no birth times. */
+static uint64_t
 checkout_identify(const char *project)
 {
 	uint64_t parts[3];
@@ -32,8 +34,7 @@ checkout_identify(const char *project)
 	parts[0] = st.stx_ino;
 	parts[1] = (uint64_t)st.stx_btime.tv_sec;
 	parts[2] = st.stx_btime.tv_nsec;
-	return max_u64(hash_add(HASH_BEGIN, parts, sizeof(parts)),
-		       PARCEL_ORIGIN_GIT + 1);
+	return hash_add(HASH_BEGIN, parts, sizeof(parts));
 }
 
 /* ---- git ----------------------------------------------------------------- */
@@ -109,7 +110,6 @@ void
 checkout_mark_origins(const char *project, const char *path,
 		      struct parcel *files, struct arena *a)
 {
-	const uint64_t checkout = checkout_identify(project);
 	struct map tracked;
 
 	map_init(&tracked, 0);
@@ -120,7 +120,7 @@ checkout_mark_origins(const char *project, const char *path,
 		f->origin = map_get(&tracked,
 				    arena_printf(a, "%s%s", path, f->path))
 				    ? PARCEL_ORIGIN_GIT
-				    : checkout;
+				    : PARCEL_ORIGIN_UNTRACKED;
 	}
 	map_fini(&tracked);
 }

@@ -1,6 +1,6 @@
 /*
- * checkout.h - what this computer knows about its copy of a project: which copy
- * it is, what git says about its files, and which files came from the cluster.
+ * checkout.h - what this computer knows about its copy of a project: what git
+ * says about its files, and which files came from the cluster.
  *
  * project is the project's directory. All paths are absolute and clean. If git
  * is missing or fails, nothing is tracked, and nothing was deleted.
@@ -9,10 +9,6 @@
 #define NET_CLI_STACK_CHECKOUT_H
 
 #include "core/protocol/volume/seed.h"
-
-/* Returns a number that survives a rename of the directory, but not a new clone
- * at the same path. Returns 0 if the file system has no birth times. */
-uint64_t checkout_identify(const char *project);
 
 /* Returns the ID and subject of the commit in dir, or NULL. */
 const char *checkout_commit(const char *dir, struct arena *a);

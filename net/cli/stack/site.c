@@ -547,8 +547,6 @@ stack_site(struct cli *cli, struct stack_files *f, struct arena *a,
 			      .ask = ask,
 			      .is_selective = f->options->only.count > 0,
 			      .ctx = arena_dup(a, &c, sizeof(c)) };
-	if (c.archive == NULL)
-		ret->checkout = checkout_identify(c.project);
 	if (r == 0 && str_starts(cli->host, "unix://") && c.archive == NULL)
 		ret->node_id = arena_strdup(a, tree_str(info, "Swarm.NodeID"));
 	ret->room = ret->node_id != NULL

@@ -84,6 +84,7 @@ def test_many_files_come_from_a_laptop():
         load(c)
         p = Project("shop", files, door="ssh://box")
         write(p, web=service("./src:/src"))
+        p.track()
         p.deploy()
         check(sh(p, "web", "busybox find /src -type f ! -name '.swarm-*' | wc -l") == "3000", "all files")
         p.put("src/7/7", "new")

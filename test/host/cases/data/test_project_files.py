@@ -21,6 +21,7 @@ def test_files_follow_the_project_and_a_conflict_offers_choices():
     with Cluster(managers=1) as c:
         p = shop(c, files)
         write(p, web=service("./app:/app"))
+        p.track()
         p.swarm("up")
         sh(p, "web", "cd /app; echo -n bob >users; echo -n own >db/control")
         p.put("app/code", "2")
@@ -66,18 +67,18 @@ def test_a_fresh_checkout_deletes_only_what_git_has_tracked():
         git(p, "commit", "-m", "first")
         up(p)
         os.remove(p.path("www/b.jpg"))
-        check_in("deleted: ./www/b.jpg", up(p))
+        check_in("did not track them: ./www/b.jpg", up(p))
         git(p, "rm", "www/old")
         git(p, "commit", "-m", "second")
         clone_in_place(p)
-        check_in("from this checkout: ./www/a.jpg", up(p))
-        check(sh(p, "web", "ls /www").split() == ["a.jpg", "page"], "the files")
+        check_in("did not track them: ./www/a.jpg", up(p))
+        check(sh(p, "web", "ls /www").split() == ["a.jpg", "b.jpg", "page"], "the files")
         before = live(c.hosts[0])
         clone_in_place(p)
         up(p)
         check(live(c.hosts[0]) == before, "another checkout has replaced the task")
         p.swarm("rollback")
-        check(sh(p, "web", "ls /www").split() == ["a.jpg", "old", "page"], "the rollback")
+        check(sh(p, "web", "ls /www").split() == ["a.jpg", "b.jpg", "old", "page"], "the rollback")
 
 
 def checkout(c, files):

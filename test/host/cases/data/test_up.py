@@ -268,6 +268,7 @@ def test_no_other_checkout_or_command_takes_data_away():
     with Cluster(managers=1) as c:
         p = shop(c, {"data/db/README": "one", "data/db/photo": "a customer"})
         p.put("compose.yml", json.dumps({"services": {"db": db}}))
+        p.track()
         p.swarm("up")
         os.remove(p.path("data/db/photo"))
         p.swarm("up")

@@ -2,7 +2,7 @@
  * checkouts_test.c - several checkouts deploy one project at random, with the
  * client's conversion and the node's merge. They have files that git ignores,
  * run one-off tasks, deploy single services, roll back and take the stack down.
- * No file is lost that nobody has deleted, and no file counts as deployed that
+ * No file is lost that git did not track, and no file counts as deployed that
  * has not arrived.
  */
 #include <errno.h>
@@ -35,7 +35,6 @@ struct files {
 struct checkout {
 	uint64_t id;
 	struct files has;
-	bool has_sent[FILES];
 };
 
 struct revision_seeds {
@@ -112,7 +111,7 @@ gather(void *ctx, const char *path, const struct site_filter *filter,
 		f->mtime_ns = (int64_t)w->client->id * NS_PER_S;
 		for (size_t i = IGNORED; k > 0 && i < FILES; i++)
 			if (str_eq(f->path + 1, names[i]))
-				f->origin = w->client->id;
+				f->origin = PARCEL_ORIGIN_UNTRACKED;
 	}
 	return 0;
 }
@@ -145,7 +144,6 @@ describe_site(void *ctx, const char *stack, struct arena *a, struct site *ret,
 
 	(void)stack, (void)e;
 	*ret = w->site;
-	ret->checkout = w->client->id;
 	ret->volumes.v = &w->volume;
 	ret->volumes.count = w->volume.node_id != NULL;
 	for (size_t i = 0; i < 2; i++)
@@ -264,14 +262,13 @@ check_deployment(struct world *w, const struct world *before)
 		const unsigned was = before->disk.v[i];
 
 		if (is == 0 && was != 0)
-			OK(has == 0 && (i < IGNORED || w->client->has_sent[i]));
+			OK(has == 0 && i < IGNORED);
 		if (before->by_task[i] && is != was)
 			OK(w->site.choices.count > 0 && is == has);
 		if (has != 0 && is != has)
 			OK(w->by_task[i] && has == w->arrived.v[i]);
 		if (i == REMOVABLE && has == 0 && !before->by_task[i])
 			OK(is == 0 || w->by_task[IGNORED]);
-		w->client->has_sent[i] |= has != 0;
 		w->kept += has == 0 && is != 0 && !w->by_task[i];
 		w->deleted += is == 0 && was != 0;
 		w->replaced += before->by_task[i] && is != was;
@@ -327,29 +324,24 @@ static void
 roll_back(struct world *w, const struct revision_seeds *to)
 {
 	const struct world before = *w;
-	struct parcel seed;
-	struct err e;
 
 	w->is_unsettled = true;
 	for (size_t i = 0; i < 2; i++)
 		if (!is_same(to->seeds[i], w->now.seeds[i]))
 			(void)start_task(w, i, to->seeds[i], false);
 	w->now = *to;
-	EQ(parcel_unpack(to->seeds[0], &w->h.a, &seed, &e), 0);
 	for (size_t i = 0; i < FILES; i++) {
 		if (before.by_task[i])
 			EQ(w->disk.v[i], before.disk.v[i]);
 		if (i >= IGNORED && before.disk.v[i] != 0 && w->disk.v[i] == 0)
-			OK(before.created_at[i] > to->made_at[0] ||
-			   seed.notes.checkout != 0);
+			OK(before.created_at[i] > to->made_at[0]);
 	}
 }
 
 static void
 clone_anew(struct world *w)
 {
-	*w->client = (struct checkout){ PARCEL_ORIGIN_GIT + w->stamp,
-					.has = w->git };
+	*w->client = (struct checkout){ w->stamp, .has = w->git };
 }
 
 static void

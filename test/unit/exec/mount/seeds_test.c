@@ -101,11 +101,21 @@ T(a_checkout_without_the_data_deletes_none_of_it)
 	EQ_STR(get(&h, "up/photo"), "mine");
 }
 
+T(an_untracked_file_stays_even_if_a_client_of_0_7_claims_it)
+{
+	owned(host_fini) struct host h = host_new();
+
+	h.notes.checkout = h.origin = 7;
+	EQ_STR(apply_seed(&h, "a=1 up up/keep=1 up/photo=1"), "");
+	EQ_STR(apply_seed(&h, "a=2 up up/keep=1"), "");
+	EQ_STR(get(&h, "up/photo"), "1");
+}
+
 T(a_journal_is_kept_or_deleted_with_its_database)
 {
 	owned(host_fini) struct host h = host_new();
 
-	h.origin = 7; /* another checkout */
+	h.origin = PARCEL_ORIGIN_UNTRACKED;
 	EQ_STR(apply_seed(&h, "a=1 db=1 db-wal=1"), "");
 	EQ_STR(apply_seed(&h, "a=2 db=1"), "");
 	EQ_STR(get(&h, "db-wal"), "1");
@@ -131,11 +141,11 @@ T(a_replacement_happens_once_and_takes_the_journal_along)
 	EQ_STR(apply_seed(&h, "a=2 db=other"), "/db");
 }
 
-T(a_folder_that_becomes_a_file_keeps_the_files_of_another_checkout)
+T(a_folder_that_becomes_a_file_keeps_its_untracked_files)
 {
 	owned(host_fini) struct host h = host_new();
 
-	h.origin = 7;
+	h.origin = PARCEL_ORIGIN_UNTRACKED;
 	EQ_STR(apply_seed(&h, "d d/e d/e/a=1"), "");
 	EQ_STR(apply_seed(&h, "d=2"), "");
 	EQ_STR(get(&h, "d.replaced-1/e/a"), "1");
