@@ -268,6 +268,7 @@ struct container_files {
 	/* The bind mounts and whole volumes, each with a path as its source. */
 	struct mount *binds;
 	uint32_t bind_count;
+	struct kvs anonymous; /* as the volumes of struct layer_task */
 };
 void agent_container_files(const struct agent *a, const char *task_id,
 			   struct arena *arena, struct container_files *ret);
@@ -325,13 +326,25 @@ struct agent_tasks agent_evictable(const struct agent *a, struct arena *arena);
  * task belongs to a service, its container is also removed. */
 void agent_evict(struct agent *a, const char *task_id, struct now now);
 
-/* Counts the containers of protected stacks that were started or adopted. */
-uint64_t agent_protected_starts(const struct agent *a);
-/* The tasks of protected stacks that have not ended. */
-struct agent_tasks agent_protected(const struct agent *a, struct arena *arena);
-/* Sets task_status.layer for a task from agent_protected(). */
-void agent_layer(struct agent *a, const char *task_id,
-		 const struct layer_dirs *dirs, struct now now);
+/* A task whose files are measured; see core/protect/layers.h. */
+struct layer_task {
+	const char *id;
+	bool has_layer;	    /* measure its writable layer */
+	struct kvs volumes; /* the number and path of each anonymous one */
+	/* In a result, volumes has only those with data. */
+	struct layer_dirs dirs;
+};
+struct layer_tasks {
+	struct layer_task *v;
+	uint32_t count;
+};
+/* Counts the containers of such tasks that were started or adopted. */
+uint64_t agent_measured_starts(const struct agent *a);
+/* Returns those that have not ended. */
+struct layer_tasks agent_measured(const struct agent *a, struct arena *arena);
+/* Puts the result for one of them into its status. */
+void agent_layer(struct agent *a, const struct layer_task *found,
+		 struct now now);
 
 /* Stops and removes all tasks, for "swarm leave". agent_is_empty() returns true
  * when only kept containers remain. */

@@ -182,9 +182,9 @@ struct agent {
 	bool gated;	    /* a task may be waiting for its volumes */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
 	bool scanned, leaving, alone;
-	uint64_t protected_starts; /* see agent_protected_starts() */
-	bool networked;		   /* agent_networks() was called */
-	struct now now;		   /* time of the current call */
+	uint64_t measured_starts; /* see agent_measured_starts() */
+	bool networked;		  /* agent_networks() was called */
+	struct now now;		  /* time of the current call */
 	uint64_t due_ms; /* agent_deadline(); 0: a call may have changed it */
 	uint64_t last_probe;
 	struct out_item *out;
@@ -324,6 +324,12 @@ const char *unnamed_refusal(const struct local_task *lt, struct arena *a);
 /* Moves the anonymous volumes out of a container that was started before they
  * had to persist. */
 void unnamed_rescue(struct agent *a, struct local_task *lt);
+/* Returns the number and path of each anonymous volume of a service's task that
+ * is not ephemeral. */
+struct kvs unnamed_worth_keeping(const struct local_task *lt, struct arena *a);
+/* Adds those volumes to the order that removes the task's files. */
+void unnamed_order_keeping(const struct local_task *lt, struct runner_order *o,
+			   struct arena *a);
 /* Returns the name of an anonymous volume that the leader has not adopted yet,
  * or NULL. */
 const char *unnamed_awaited(const struct agent *a, const struct local_task *lt,
@@ -494,5 +500,6 @@ void adopt_lost(struct agent *a, struct local_task *lt);
 
 /* layers.c: for a task whose container is removed. */
 bool layer_is_worth_keeping(const struct local_task *lt);
+bool layers_are_measured(const struct local_task *lt);
 
 #endif

@@ -87,7 +87,9 @@ life_order_remove(struct agent *a, struct local_task *lt)
 	o->keep_log = lt->task != NULL && !str_empty(lt->task->service_id) &&
 		      !a->leaving && !o->keep_files;
 	o->keep_layer = o->keep_log && layer_is_worth_keeping(lt);
-	if (o->keep_log)
+	if (!o->keep_files)
+		unnamed_order_keeping(lt, o, &a->out_arena);
+	if (o->keep_log || o->kept.count > 0)
 		o->names = prepare_names(a, lt, &a->out_arena);
 }
 

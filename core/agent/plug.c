@@ -8,7 +8,6 @@
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
-#include "core/model/stack/behavior.h"
 
 #define RESOLVER_ADDRESS "127.0.0.11"
 
@@ -101,8 +100,7 @@ plug_in(struct agent *a, struct local_task *lt, int64_t pid, uint64_t born)
 
 	lt->ns_pid = pid > 0 && pid <= INT32_MAX ? (int32_t)pid : 0;
 	lt->ns_born = born;
-	a->protected_starts += behavior_has(&lt->task->service_labels,
-					    BEHAVIOR_REPORTS_UNSAVED_FILES);
+	a->measured_starts += layers_are_measured(lt);
 	if (!plug_has_resolver(lt))
 		return true;
 	if (pid <= 0 || pid > INT32_MAX || strlen(lt->id) > ID_LEN)

@@ -126,11 +126,13 @@ struct runner_order {
 	/* REMOVE: keep the log under names.service_name (kept_logs.h) */
 	bool keep_log;
 	bool keep_layer; /* with keep_log: see exec/runner/kept_layer.h */
+	uint64_t ran_s;	 /* REMOVE, with kept: how long the task ran */
 	/* FREEZE: true to freeze, false to thaw */
 	bool frozen;
 	/* DROP: names */
 	struct strings volumes;
-	/* KEEP: the number of each volume in the container, and its name */
+	/* KEEP: the number of each volume in the container, and its name.
+	 * REMOVE: the number and path of each that is kept if it has data. */
 	struct kvs kept;
 	/* RECORD */
 	struct bytes record;

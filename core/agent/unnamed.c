@@ -49,6 +49,43 @@ find_all(const struct local_task *lt, struct arena *a)
 	return all;
 }
 
+struct kvs
+unnamed_worth_keeping(const struct local_task *lt, struct arena *a)
+{
+	struct kvs all, ret = { 0 };
+	size_t bytes = 0;
+
+	if (lt->task == NULL || str_empty(lt->task->service_id))
+		return ret;
+	all = find_all(lt, a);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *path = all.v[i].key;
+
+		bytes += strlen(path);
+		if (bytes <= PATHS_BYTES_MAX &&
+		    !unnamed_is_ephemeral(&lt->task->service_labels, path))
+			ret = kvs_with(&ret, a, all.v[i].value, path);
+	}
+	return ret;
+}
+
+/* An evicted task has to free the disk. */
+void
+unnamed_order_keeping(const struct local_task *lt, struct runner_order *o,
+		      struct arena *a)
+{
+	const int64_t ended_at = lt->r.finished_at > lt->r.started_at
+					 ? lt->r.finished_at
+					 : lt->r.status.timestamp;
+
+	if (lt->is_evicted)
+		return;
+	o->kept = unnamed_worth_keeping(lt, a);
+	if (o->kept.count > 0 && lt->r.started_at != 0 &&
+	    ended_at > lt->r.started_at)
+		o->ran_s = (uint64_t)((ended_at - lt->r.started_at) / NS_PER_S);
+}
+
 static bool
 is_in_image(const struct local_task *lt, const char *path, struct arena *a)
 {

@@ -170,7 +170,9 @@ agent_container_files(const struct agent *a, const char *task_id,
 	const struct local_task *lt = local_task_find(a, task_id);
 	struct mounts all = volumes_mounts(a, lt, arena);
 
-	*ret = (struct container_files){ .binds = all.v };
+	*ret = (struct container_files){
+		.binds = all.v, .anonymous = unnamed_worth_keeping(lt, arena)
+	};
 	if (lt->r.image != NULL)
 		ret->image_id = arena_strdup(arena, lt->r.image->id);
 	for (uint32_t i = 0; i < all.count; i++) {

@@ -257,7 +257,8 @@ struct task_status {
 	/* The paths of its unnamed volumes, and whether the node keeps them:
 	 * see core/protocol/volume/unnamed.h. */
 	struct strings unnamed;
-	struct strings unnamed_by_mount; /* those that are not in the image */
+	struct strings unnamed_by_mount;  /* those that are not in the image */
+	struct strings unnamed_with_data; /* those that hold data at risk */
 	bool keeps_unnamed;
 	struct layer_dirs layer; /* of a protected task; largest first */
 	const char *outdated;	 /* a file that is older in a volume than in the

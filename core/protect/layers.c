@@ -16,7 +16,9 @@
 #define THIS struct layer_task
 LOCAL_TYPE(layer_task, "LayerTask",
 	STRING(id, "ID", 1, 0),
-	LIST(dirs, "Dirs", 2, 0, layer_dir));
+	LIST(dirs, "Dirs", 2, 0, layer_dir),
+	BOOL(has_layer, "HasLayer", 3, 0),
+	KVS(volumes, "Volumes", 4, 0));
 #undef THIS
 
 #define THIS struct layers
@@ -31,7 +33,7 @@ const struct call_kind layers_call = { "measure-layers", &layers_type,
 
 struct searcher {
 	uint64_t call;	 /* the ID of the open one, or 0 */
-	uint64_t starts; /* see agent_protected_starts() */
+	uint64_t starts; /* see agent_measured_starts() */
 	uint64_t due_ms; /* 0: there is no such task */
 	uint64_t began_ms, rested_ms, pause_ms;
 };
@@ -50,16 +52,13 @@ searcher_deadline(const struct feature_node *n)
 static void
 search(struct feature_node *n, struct searcher *s)
 {
-	const struct agent_tasks here = agent_protected(n->agent, n->arena);
 	struct layers *ask = arena_alloc(n->arena, sizeof(*ask));
 
 	s->due_ms = 0;
-	if (here.count == 0)
+	ask->tasks = agent_measured(n->agent, n->arena);
+	if (ask->tasks.count == 0)
 		return;
 	ask->root = n->root_dir;
-	for (size_t i = 0; i < here.count; i++)
-		array_push(&ask->tasks, n->arena)->id =
-			arena_strdup(n->arena, here.v[i]->head.id);
 	s->began_ms = n->now.mono_ms;
 	s->pause_ms = min_u64(2 * s->pause_ms, PAUSE_MAX_MS);
 	s->due_ms = n->now.mono_ms + s->pause_ms;
@@ -72,7 +71,7 @@ static void
 searcher_step(struct feature_node *n)
 {
 	const uint64_t starts =
-		n->agent != NULL ? agent_protected_starts(n->agent) : 0;
+		n->agent != NULL ? agent_measured_starts(n->agent) : 0;
 	struct searcher *s = n->self;
 
 	if (s->starts != starts) {
@@ -99,8 +98,7 @@ searcher_take_result(struct feature_node *n, const struct call_result *r)
 					      SEARCH_MAX_MS);
 	for (uint32_t i = 0;
 	     found != NULL && n->agent != NULL && i < found->tasks.count; i++)
-		agent_layer(n->agent, found->tasks.v[i].id,
-			    &found->tasks.v[i].dirs, n->now);
+		agent_layer(n->agent, &found->tasks.v[i], n->now);
 }
 
 const struct feature_part layers_part = {

@@ -4,23 +4,22 @@
  * change. The task's node measures them, and reports the largest directories in
  * the task's status. After the task is removed, the node keeps them for a while
  * (exec/runner/kept_layer.h).
+ *
+ * In any service, the node also reports which anonymous volumes contain data,
+ * unless the next task gets them.
  */
 #ifndef CORE_PROTECT_LAYERS_H
 #define CORE_PROTECT_LAYERS_H
 
+#include "core/agent/agent.h"
 #include "core/model/stack/layer.h"
 #include "core/protocol/call.h"
 
-struct layer_task {
-	const char *id;
-	struct layer_dirs dirs;
-};
-
-/* The request of layers_call. With the directories filled in, it is also the
+/* The request of layers_call. With the findings filled in, it is also the
  * result. */
 struct layers {
 	const char *root;
-	LIST_OF(struct layer_task) tasks;
+	struct layer_tasks tasks;
 };
 
 extern const struct call_kind layers_call;

@@ -92,7 +92,7 @@ struct files_order {
 	bool sets_owner, keeps_types;
 	bool created;		 /* the volume, for this import */
 	bool fills;		 /* a migration, into the volume */
-	const char *refusal;	 /* why a migration may copy nothing */
+	const char *refusal;	 /* of a migration or an export */
 	uint64_t body_len;	 /* or HTTP_CHUNKED */
 	struct bytes typed;	 /* the first bytes of the body */
 	struct files_left *left; /* NULL: it runs, or its image is gone */
@@ -100,6 +100,11 @@ struct files_order {
 	 * prefix of an ID; without task_id, the layers are listed. */
 	const char *root;
 	struct strings running, ended; /* its tasks that have a container */
+	/* Their anonymous volumes: "TASK/NUMBER", and the path in the task. */
+	struct kvs anonymous;
+	/* OP_VOLUME_EXPORT: the directory to read instead of the volume, and
+	 * the one to delete afterwards, whose lock is CHILD_EXTRA. */
+	const char *snapshot, *scratch;
 };
 
 /* The answer to OP_SERVICE_LAYERS without a task. */

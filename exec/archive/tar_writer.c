@@ -54,7 +54,7 @@ struct tar_writer {
 	struct level levels[TAR_WRITER_DEPTH_MAX];
 	unsigned depth;
 	unsigned entries;
-	bool refuses_special, is_volume;
+	bool refuses_special, is_volume, is_continued;
 	char path[PATH_TEXT_MAX]; /* of the entry, in the archive */
 	struct arena arena;	  /* paths of files with hard links, by inode */
 	struct map links;
@@ -547,7 +547,8 @@ advance(struct tar_writer *t, struct err *e)
 		(void)closedir(t->levels[--t->depth].dir);
 	if (d == NULL && t->depth == 0) {
 		/* An archive ends with two blocks of zeros. */
-		put_zeros(t, BLOCK * 2);
+		if (!t->is_continued)
+			put_zeros(t, BLOCK * 2);
 		t->done = true;
 	}
 	if (d == NULL || strcmp(d->d_name, ".") == 0 ||
@@ -570,6 +571,7 @@ tar_writer_open(const struct tar_writer_source *from, struct tar_writer **ret,
 	map_init(&t->links, 0);
 	t->refuses_special = from->refuses_special;
 	t->is_volume = from->is_volume;
+	t->is_continued = from->is_continued;
 	check(strlen(str_or(from->top, "")) + 2 <= sizeof(t->path));
 	memcpy(t->path, str_or(from->top, ""), strlen(str_or(from->top, "")));
 	rc = from->top != NULL ? add_entry(t, from->dir, from->name, e)

@@ -31,6 +31,7 @@ struct tar_writer_source {
 	/* Also keep holes, and the attributes of files and directories that
 	 * tar_xattr_is_data() names. */
 	bool is_volume;
+	bool is_continued; /* omit the end marker: more entries follow */
 };
 
 /* Sockets, and the contents of /proc, /sys and the like, are left out. */

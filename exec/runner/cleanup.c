@@ -202,17 +202,25 @@ keep_log(const char *root, const char *id, char *owner)
 			e.msg);
 }
 
-/* Nor does a layer. */
+/* Nor does a layer. volumes has the arguments after OWNER. */
 static void
-keep_layer(const char *root, const char *id, const char *owner)
+keep_files(const char *root, struct kept_layer_source from, const char *owner,
+	   char *const *volumes)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct err e;
 
-	if (kept_layer_add(root, arena_strndup(&a, owner, strcspn(owner, "/")),
-			   id, (uint64_t)(clock_wall_ns() / NS_PER_S), &e) < 0)
-		fprintf(stderr, "cannot keep the files of task %s: %s\n", id,
-			e.msg);
+	from.service = arena_strndup(&a, owner, strcspn(owner, "/"));
+	if (*volumes != NULL)
+		(void)str_to_u64(*volumes++, &from.ran_s); /* or it is 0 */
+	for (; volumes[0] != NULL && volumes[1] != NULL; volumes += 2)
+		from.volumes =
+			kvs_with(&from.volumes, &a, volumes[0], volumes[1]);
+	if ((from.has_layer || from.volumes.count > 0) &&
+	    kept_layer_add(root, &from, (uint64_t)(clock_wall_ns() / NS_PER_S),
+			   &e) < 0)
+		fprintf(stderr, "cannot keep the files of task %s: %s\n",
+			from.task_id, e.msg);
 }
 
 int
@@ -225,7 +233,7 @@ cleanup_main(int argc, char **argv)
 	struct err e;
 	int r;
 
-	if (argc < 5 || argc > 6 || (slash = strrchr(argv[1], '/')) == NULL ||
+	if (argc < 5 || (slash = strrchr(argv[1], '/')) == NULL ||
 	    slash - argv[1] < 7)
 		return 2;
 	if (fs_path(run, sizeof(run), &e, "%.*s", (int)(slash - argv[1] - 6),
@@ -246,9 +254,13 @@ cleanup_main(int argc, char **argv)
 	cleanup_release(&rt);
 	if (strcmp(argv[4], "keep") == 0)
 		return mark_as_ended(rt.dir) < 0;
-	if (argc == 6 && strcmp(argv[4], "retire") == 0)
-		keep_layer(argv[2], rt.id, argv[5]);
-	if (argc == 6)
+	if (argc > 5)
+		keep_files(argv[2],
+			   (struct kept_layer_source){
+				   .task_id = rt.id,
+				   .has_layer = str_eq(argv[4], "retire") },
+			   argv[5], argv + 6);
+	if (argc > 5)
 		keep_log(argv[2], rt.id, argv[5]);
 	return remove_files(rt.dir, argv[2], rt.id,
 			    strcmp(argv[4], "reset") == 0) < 0;

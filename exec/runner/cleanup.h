@@ -10,14 +10,16 @@
 void cleanup_release(const struct runtime *rt);
 
 /*
- * "swarm shim --cleanup DIR ROOT RUNTIME ACTION [OWNER]": cleans up after a
- * container whose shim is dead or is being terminated. Kills the remaining
- * processes and calls cleanup_release(). "keep" keeps the container's files and
- * records in its state that it has ended; "reset" keeps only its files in ROOT,
- * and it can be prepared again; "remove" deletes them, too. With an OWNER,
- * "SERVICE/SERVICE_ID/SLOT", its log is kept (exec/log/kept.h). "retire" is
- * "remove", but also keeps its writable layer (kept_layer.h). Returns the exit
- * code.
+ * "swarm shim --cleanup DIR ROOT RUNTIME ACTION [OWNER [RAN_S NUMBER PATH...]]"
+ * cleans up after a container whose shim is dead or is being terminated. Kills
+ * the remaining processes and calls cleanup_release(). "keep" keeps the
+ * container's files and records in its state that it has ended; "reset" keeps
+ * only its files in ROOT, and it can be prepared again; "remove" deletes them,
+ * too. "retire" is "remove", but keeps its writable layer (kept_layer.h).
+ *
+ * OWNER is "SERVICE/SERVICE_ID/SLOT" to keep the log (exec/log/kept.h), or else
+ * "SERVICE". The anonymous volumes that follow are kept if they contain data.
+ * Returns the exit code.
  */
 int cleanup_main(int argc, char **argv);
 

@@ -1,5 +1,6 @@
 /* kept_layer.c - see kept_layer.h. A layer's directory is named
- * SERVICE+TASK+SECONDS+BYTES, so one rename keeps it. */
+ * SERVICE+TASK+SECONDS+BYTES, so one rename keeps it. With volumes, +RAN_S
+ * follows. */
 #include "exec/runner/kept_layer.h"
 
 #include <errno.h>
@@ -16,9 +17,12 @@
 #include "core/model/disk_space.h"
 #include "core/model/stack/layer.h"
 #include "exec/os/fs.h"
+#include "exec/runner/kept_volumes.h"
 
 #define ENTRIES_MAX 200000
 #define GROUPS_MAX 1024
+/* A layer without volumes ranks like those of a task that ran this long. */
+#define LAYER_RAN_S 600
 #define DOOMED                                                                 \
 	"deleted" /* begins the name of a layer that is being deleted          \
 		   */
@@ -159,26 +163,33 @@ layer_measure(const char *dir, struct arena *a)
 /* ---- keeping ------------------------------------------------------------- */
 
 int
-kept_layer_add(const char *root, const char *service, const char *task_id,
+kept_layer_add(const char *root, const struct kept_layer_source *from,
 	       uint64_t now_s, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *dir = arena_printf(&a, "%s/layers", root);
-	const char *from =
-		arena_printf(&a, "%s/containers/%s/upper", root, task_id);
-	const struct layer_measure m = layer_measure(from, &a);
+	const char *container =
+		arena_printf(&a, "%s/containers/%s", root, from->task_id);
+	const char *tree = arena_printf(&a, "%s/%s", container,
+					from->has_layer ? "upper" : "kept");
+	const bool has_volumes =
+		kept_volumes_move(container, &from->volumes, tree);
+	const struct layer_measure m = layer_measure(tree, &a);
 	const struct layer_sum sum = layer_total(&m.dirs);
+	const char *to = arena_printf(
+		&a, "%s/%s+%s+%llu+%llu", dir, from->service, from->task_id,
+		(unsigned long long)now_s, (unsigned long long)sum.bytes);
 	int r;
 
-	if (sum.files == 0)
+	if (sum.files == 0 && (!has_volumes || !fs_exists(tree)))
 		return 0;
-	if (strpbrk(service, "/+") != NULL)
+	if (strpbrk(from->service, "/+") != NULL)
 		return err_set(e, -EINVAL, "invalid service name");
+	if (has_volumes)
+		to = arena_printf(&a, "%s+%llu", to,
+				  (unsigned long long)from->ran_s);
 	r = fs_mkdirs(dir, 0700, e);
-	if (r == 0 &&
-	    rename(from, arena_printf(&a, "%s/%s+%s+%llu+%llu", dir, service,
-				      task_id, (unsigned long long)now_s,
-				      (unsigned long long)sum.bytes)) < 0)
+	if (r == 0 && rename(tree, to) < 0)
 		r = err_set(e, -errno, "cannot move it to %s: %s", dir,
 			    strerror(errno));
 	return r;
@@ -191,9 +202,13 @@ read_name(const char *name, struct arena *a, struct kept_layer *ret)
 
 	ret->service = strsep(&rest, "+");
 	ret->task_id = str_or(strsep(&rest, "+"), "");
-	return id_valid(ret->task_id) &&
-	       str_to_u64(str_or(strsep(&rest, "+"), ""), &ret->kept_s) &&
-	       str_to_u64(str_or(rest, ""), &ret->bytes);
+	if (!id_valid(ret->task_id) ||
+	    !str_to_u64(str_or(strsep(&rest, "+"), ""), &ret->kept_s) ||
+	    !str_to_u64(str_or(strsep(&rest, "+"), ""), &ret->bytes))
+		return false;
+	ret->has_volumes = rest != NULL;
+	ret->ran_s = LAYER_RAN_S;
+	return rest == NULL || str_to_u64(rest, &ret->ran_s);
 }
 
 static int
@@ -252,8 +267,17 @@ drop(struct kept_layer *k, const char *doomed)
 	return is_gone ? k->bytes : 0;
 }
 
-/* The newest layer stays, and the larger ones among the others: a crash loop
- * must not displace the layer with the uploads. */
+static bool
+outranks(const struct kept_layer *x, const struct kept_layer *y)
+{
+	if (x->ran_s != y->ran_s)
+		return x->ran_s > y->ran_s;
+	return x->bytes != y->bytes ? x->bytes > y->bytes : x > y;
+}
+
+/* The newest layer stays. Of the others, those of the tasks that ran longest
+ * do, and then the larger ones: a crash loop must not displace the layer with
+ * the database or the uploads. */
 static bool
 is_surplus(const struct kept_layers *all, uint32_t at)
 {
@@ -266,9 +290,56 @@ is_surplus(const struct kept_layers *all, uint32_t at)
 	for (uint32_t i = 0; i <= newest; i++)
 		before += all->v[i].path != NULL && i != at &&
 			  str_eq(all->v[i].service, k->service) &&
-			  (i == newest || all->v[i].bytes > k->bytes ||
-			   (all->v[i].bytes == k->bytes && i > at));
+			  (i == newest || outranks(&all->v[i], k));
 	return newest != at && before >= KEPT_LAYERS_MAX;
+}
+
+static int
+expendable_first(const void *x, const void *y)
+{
+	const struct kept_layer *a = x, *b = y;
+
+	if (a->ran_s != b->ran_s)
+		return a->ran_s < b->ran_s ? -1 : 1;
+	return older_first(x, y);
+}
+
+/* Returns whether the layer has the last volumes that its service has left. */
+static bool
+has_last_volumes(const struct kept_layers *all, uint32_t at)
+{
+	for (uint32_t i = at + 1; i < all->count; i++)
+		if (all->v[i].has_volumes &&
+		    str_eq(all->v[i].service, all->v[at].service))
+			return false;
+	return all->v[at].has_volumes;
+}
+
+static uint64_t
+make_room(struct kept_layers *all, struct disk_space disk, const char *doomed)
+{
+	uint64_t freed = 0, held = 0;
+
+	if (all->count == 0 || disk.total_bytes == 0)
+		return 0;
+	qsort(all->v, all->count, sizeof(*all->v), expendable_first);
+	for (uint32_t i = 0; i < all->count; i++)
+		held += all->v[i].bytes;
+	for (int spares = 1; spares >= 0; spares--)
+		for (uint32_t i = 0; i < all->count; i++) {
+			struct kept_layer *k = &all->v[i];
+
+			if (!disk_is_short(&disk) &&
+			    (!spares || held <= disk.free_bytes))
+				break;
+			if (k->path == NULL ||
+			    (spares && has_last_volumes(all, i)))
+				continue;
+			held -= k->bytes;
+			disk.free_bytes += k->bytes;
+			freed += drop(k, doomed);
+		}
+	return freed;
 }
 
 uint64_t
@@ -277,7 +348,8 @@ kept_layers_expire(const char *root, struct disk_space disk, uint64_t now_s)
 	owned(arena_fini) struct arena a = { 0 };
 	const struct kept_layers all = kept_layers_list(root, &a);
 	const char *doomed = arena_printf(&a, "%s/layers/" DOOMED, root);
-	uint64_t freed = 0, held = 0;
+	struct kept_layers left = { 0 };
+	uint64_t freed = 0;
 	struct err ignored;
 
 	(void)fs_remove_tree(doomed, &ignored); /* if a run was interrupted */
@@ -286,17 +358,8 @@ kept_layers_expire(const char *root, struct disk_space disk, uint64_t now_s)
 		    is_surplus(&all, i))
 			freed += drop(&all.v[i], doomed);
 		else
-			held += all.v[i].bytes;
+			*array_push(&left, &a) = all.v[i];
 	}
 	disk.free_bytes += freed;
-	for (uint32_t i = 0; i < all.count && disk.total_bytes > 0 &&
-			     (held > disk.free_bytes || disk_is_short(&disk));
-	     i++) {
-		if (all.v[i].path == NULL)
-			continue;
-		held -= all.v[i].bytes;
-		disk.free_bytes += all.v[i].bytes;
-		freed += drop(&all.v[i], doomed);
-	}
-	return freed;
+	return freed + make_room(&left, disk, doomed);
 }

@@ -1,8 +1,9 @@
 /*
- * kept_layer.h - the writable layers of a protected stack's removed containers.
- * Each is moved to ROOT/layers, where it stays for a week if there is room. All
- * functions but kept_layers_exist() walk directories, so do not call them on
- * the event loop.
+ * kept_layer.h - the files of removed containers: the writable layer in a
+ * protected stack, and in any service the anonymous volumes that contain data.
+ * They are moved to ROOT/layers as one tree, which stays for a week if there is
+ * room. All functions but kept_layers_exist() walk directories, so do not call
+ * them on the event loop.
  */
 #ifndef EXEC_RUNNER_KEPT_LAYER_H
 #define EXEC_RUNNER_KEPT_LAYER_H
@@ -24,22 +25,32 @@ struct layer_measure layer_measure(const char *dir, struct arena *a);
 struct kept_layer {
 	const char *path, *service, *task_id;
 	uint64_t kept_s, bytes; /* kept_s: since 1970 */
+	bool has_volumes;
+	uint64_t ran_s; /* how long its task ran; known only with volumes */
 };
 struct kept_layers {
 	struct kept_layer *v;
 	uint32_t count;
 };
 
-/* Takes the layer out of ROOT/containers/TASK, unless it has no files. */
-int kept_layer_add(const char *root, const char *service, const char *task_id,
+struct kept_layer_source {
+	const char *service, *task_id;
+	bool has_layer;	    /* keep the writable layer */
+	struct kvs volumes; /* see kept_volumes.h */
+	uint64_t ran_s;
+};
+/* Takes the files out of ROOT/containers/TASK, if there are any. */
+int kept_layer_add(const char *root, const struct kept_layer_source *from,
 		   uint64_t now_s, struct err *e);
 /* Returns all, oldest first, in a. */
 struct kept_layers kept_layers_list(const char *root, struct arena *a);
 bool kept_layers_exist(const char *root);
-/* Deletes the layers that are older than a week, the smallest layers of a
- * service that has too many, and the oldest layers while the layers use more
- * space than is free or the disk is nearly full. Returns the number of bytes
- * freed. */
+/*
+ * Deletes the layers that are older than a week, and the surplus of a service
+ * that has too many. It deletes more while the layers use more space than is
+ * free, except for the volumes of each service's longest-running task. Those go
+ * only if the disk is nearly full. Returns the number of bytes freed.
+ */
 uint64_t kept_layers_expire(const char *root, struct disk_space disk,
 			    uint64_t now_s);
 

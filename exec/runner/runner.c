@@ -100,7 +100,7 @@ runner_task_free(struct runner_task *t)
 	list_remove(&t->node);
 	map_del(&r->by_id, t->id);
 	mem_free(t->dir);
-	mem_free(t->keep_log);
+	buf_fini(&t->kept);
 	mem_free(t);
 	if (r->closed)
 		return;
@@ -330,18 +330,20 @@ runner_send_lease(struct runner_task *t, const struct runner_order *o)
 static void
 want_removal(struct runner_task *t, const struct runner_order *o)
 {
-	struct buf owner = { 0 };
-
 	t->remove_wanted = true;
 	t->keep_files = o->keep_files;
 	t->keep_layer = o->keep_layer;
-	if (!o->keep_log)
+	buf_clear(&t->kept);
+	if (!o->keep_log && o->kept.count == 0)
 		return;
-	buf_printf(&owner, "%s/%s/%s", str_or(o->names.service_name, ""),
-		   str_or(o->names.service_id, ""),
-		   str_or(o->names.task_slot, ""));
-	mem_free(t->keep_log);
-	t->keep_log = buf_take(&owner);
+	buf_puts(&t->kept, str_or(o->names.service_name, ""));
+	if (o->keep_log)
+		buf_printf(&t->kept, "/%s/%s", str_or(o->names.service_id, ""),
+			   str_or(o->names.task_slot, ""));
+	buf_printf(&t->kept, "%c%llu%c", 0, (unsigned long long)o->ran_s, 0);
+	for (uint32_t i = 0; i < o->kept.count; i++)
+		buf_printf(&t->kept, "%s%c%s%c", o->kept.v[i].key, 0,
+			   o->kept.v[i].value, 0);
 }
 
 /* Stops the shim first, if there is one. After that, as for a dead shim, the

@@ -5,11 +5,14 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "core/protocol/volume/unnamed.h"
 #include "exec/os/fs.h"
 #include "exec/os/pass_fd.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/oci/runtime.h"
 #include "exec/os/spawn.h"
+
+#define CLEANER_WORDS 7 /* its arguments before OWNER */
 
 #define RETRY_S 1.0
 
@@ -81,7 +84,7 @@ void
 runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode)
 {
 	const struct runner_config *c = &t->r->c;
-	const char *argv[] = {
+	const char *argv[CLEANER_WORDS + 2 + 2 * UNNAMED_MAX + 1] = {
 		c->self,
 		"shim",
 		"--cleanup",
@@ -92,14 +95,16 @@ runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode)
 		: t->keep_files	     ? "reset"
 		: t->keep_layer	     ? "retire"
 				     : "remove",
-		t->keep_log, /* if NULL, it ends the list */
-		NULL,
 	};
 	const struct child_config watch = { .ended = on_cleaned, .ctx = t };
 	struct err e;
 
 	if (t->cleaner != NULL)
 		return;
+	for (size_t at = 0, i = CLEANER_WORDS;
+	     at < t->kept.len && i + 1 < ARRAY_LEN(argv);
+	     at += strlen(argv[i++]) + 1)
+		argv[i] = t->kept.p + at;
 	/* a cleaner of the previous daemon may have removed it: do it again */
 	(void)fs_mkdirs(t->dir, 0700, &e);
 	t->cleaner_mode = mode;

@@ -69,9 +69,9 @@ struct runner_task {
 	enum cleaner_mode cleaner_mode;
 	bool remove_wanted;
 	bool keep_files; /* of the removal */
-	/* For a removal: "SERVICE/SERVICE_ID/SLOT" to keep the log, or NULL to
-	 * delete it. */
-	char *keep_log;
+	/* For a removal: the cleaner's arguments from OWNER on, each with its
+	 * NUL (cleanup.h). */
+	struct buf kept;
 	bool keep_layer;
 	bool reported_wait;
 	/* the shim was asked to exit, or no cleaner could be started */

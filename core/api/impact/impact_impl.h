@@ -34,6 +34,7 @@ impact_fn impact_of_separation, impact_of_older_copy;
 impact_fn impact_of_takeover, impact_of_other_copy;
 impact_fn impact_on_records;
 impact_fn impact_of_anonymous_mounts;
+impact_fn impact_on_anonymous_data, impact_of_drain_on_anonymous_data;
 impact_fn impact_on_layers, impact_of_drain_on_layers;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
 	impact_of_namesake, impact_of_names, impact_of_addresses,
@@ -70,6 +71,9 @@ bool impact_is_at_work(const struct assessment *w, const struct task *t);
  * NULL. */
 bool impact_ends_tasks(const struct assessment *w, const struct service *from,
 		       const struct service *to);
+/* Returns whether the service gets fewer replicas. It is not known yet which
+ * ones it keeps. */
+bool impact_shrinks(const struct service *from, const struct service *to);
 
 /* Returns the tasks of a node that the change begins to drain. */
 struct task_span impact_drained(const struct assessment *w,

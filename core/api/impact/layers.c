@@ -53,9 +53,8 @@ add_task(struct assessment *w, const struct service *s, const struct task *t,
 		s->spec.name);
 }
 
-/* It is not known yet which replicas a smaller service keeps. */
-static bool
-shrinks(const struct service *from, const struct service *to)
+bool
+impact_shrinks(const struct service *from, const struct service *to)
 {
 	return mode_of(&to->spec) == MODE_REPLICATED &&
 	       mode_of(&from->spec) == MODE_REPLICATED &&
@@ -80,7 +79,7 @@ impact_on_layers(struct assessment *w, const void *before, const void *after)
 		else if (controllers_replaces(w->v.state, to, t))
 			add_task(w, to, t,
 				 "after this change replaces the task");
-		else if (shrinks(from, to))
+		else if (impact_shrinks(from, to))
 			add_task(w, to, t, "if this change removes the task");
 	}
 }

@@ -2,8 +2,9 @@
  * unnamed.h - a service's anonymous volumes: mounts without a source, and the
  * paths that its image declares by VOLUME.
  *
- * Unless the service keeps them, they are deleted with their task, as in
- * Docker's Swarm mode. Otherwise each slot has an ordinary volume. Its name is
+ * Unless the service keeps them, each task gets new ones, as in Docker's Swarm
+ * mode, and the old data stays recoverable (exec/runner/kept_layer.h).
+ * Otherwise each slot has an ordinary volume. Its name is
  * derived from the service's name, the slot, the path, and a key that the
  * leader has chosen (core/manager/homes/heritage.h).
  *

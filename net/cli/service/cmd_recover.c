@@ -1,5 +1,6 @@
-/* cmd_recover.c - swarm service recover: lists the writable layers of a
- * service's containers on all nodes, and copies one to this computer. */
+/* cmd_recover.c - swarm service recover: lists the writable layers and
+ * anonymous volumes of a service's containers on all nodes, and copies one to
+ * this computer. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -154,7 +155,7 @@ cmd_recover(struct cli *cli, const struct parsed *p)
 
 const struct command recover_commands[] = {
 	{ "service recover", NULL, "[OPTIONS] SERVICE [DIRECTORY]",
-	  "Recover files from the writable layer of old containers",
+	  "Recover the files and anonymous volumes of old containers",
 	  "swarm service recover shop_web ./recovered",
 	  FLAGS(FLAG("task", 0, FLAG_STRING,
 		     "ID of the task to recover files from"),

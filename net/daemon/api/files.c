@@ -50,6 +50,20 @@ files_left_of(struct daemon *d, const struct task *t, struct arena *a)
 	return left;
 }
 
+static void
+add_anonymous(struct daemon *d, const char *task_id, struct arena *a,
+	      struct kvs *to)
+{
+	struct container_files files;
+
+	node_container_files(d->node, task_id, a, &files);
+	for (uint32_t i = 0; i < files.anonymous.count; i++)
+		*to = kvs_with(to, a,
+			       arena_printf(a, "%s/%s", task_id,
+					    files.anonymous.v[i].key),
+			       files.anonymous.v[i].value);
+}
+
 static bool
 find_layers(struct daemon *d, const struct request *r, struct arena *a,
 	    struct files_order *o)
@@ -65,8 +79,10 @@ find_layers(struct daemon *d, const struct request *r, struct arena *a,
 		struct strings *to =
 			all.v[i].pid != 0 ? &o->running : &o->ended;
 
-		if (str_eq(all.v[i].service, r->target))
-			*array_push(to, a) = arena_strdup(a, all.v[i].task_id);
+		if (!str_eq(all.v[i].service, r->target))
+			continue;
+		*array_push(to, a) = arena_strdup(a, all.v[i].task_id);
+		add_anonymous(d, all.v[i].task_id, a, &o->anonymous);
 	}
 	return true;
 }
@@ -100,7 +116,8 @@ api_files(struct daemon *d, const struct request *r)
 	o.volume = volume.dir;
 	o.created = volume.created;
 	o.fills = volume.lock >= 0;
-	if (volume.dir == NULL && allowed_is_limited(d->options.policy))
+	if (r->op == OP_MIGRATION && volume.dir == NULL &&
+	    allowed_is_limited(d->options.policy))
 		o.refusal = "the daemon's --allow-bind forbids that: copy the "
 			    "files yourself";
 	if (c.task != NULL)

@@ -2,6 +2,7 @@
 #include "core/protect/layers.h"
 
 #include "exec/runner/kept_layer.h"
+#include "exec/runner/kept_volumes.h"
 #include "net/daemon/api/dir_size.h"
 #include "net/daemon/call/calls.h"
 
@@ -16,7 +17,12 @@ layers_run(const struct call_run *x, struct err *e)
 		struct layer_task *t = &found->tasks.v[i];
 		const char *dir = dir_size_container(found->root, t->id, x->a);
 
-		t->dirs = layer_measure(dir, x->a).dirs;
+		if (t->has_layer)
+			t->dirs = layer_measure(dir, x->a).dirs;
+		t->volumes = kept_volumes_with_data(
+			arena_printf(x->a, "%s/containers/%s", found->root,
+				     t->id),
+			&t->volumes, x->a);
 	}
 	return 0;
 }

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -25,6 +27,7 @@
 #include "core/protocol/exec.h"
 #include "core/protocol/volume/seed.h"
 #include "exec/runner/kept_layer.h"
+#include "exec/runner/kept_volumes.h"
 #include "exec/session/container_changes.h"
 #include "exec/session/container_file.h"
 #include "exec/session/container_root.h"
@@ -42,6 +45,7 @@
 #include "exec/os/message.h"
 #include "net/daemon/child/child.h"
 #include "exec/mount/volumes_import.h"
+#include "exec/mount/volumes_remove.h"
 #include "exec/os/confine.h"
 
 #define PIECE_MAX 65536
@@ -56,6 +60,9 @@ struct talk {
 	struct container_root root;
 	struct http_io io;
 	struct http_parsed got; /* its body is not used yet */
+	/* A path whose files must not change during the export, or NULL. */
+	const char *watched;
+	uint64_t activity; /* of that path, at the start */
 };
 
 /* ---- the connection -------------------------------------------------- */
@@ -106,6 +113,7 @@ refuse(struct talk *t, int code, const struct err *e)
 	answer(t,
 	       code == -ENOENT	 ? 404
 	       : code == -EINVAL ? 400
+	       : code == -EBUSY	 ? 409
 				 : 500,
 	       HTTP_CLOSE, &body);
 }
@@ -128,35 +136,62 @@ linger(void)
 
 /* ---- from the container ---------------------------------------------- */
 
-/* After a failure, the last chunk is missing, so the client sees that the
- * archive is incomplete. Only the log can have the reason. */
+/* Closes tar. */
 static int
-send_files(struct talk *t, const struct tar_writer_source *from,
-	   const char *headers, struct err *e)
+send_archive(struct talk *t, struct tar_writer *tar, struct err *e)
 {
 	char *piece = arena_alloc(&t->arena, PIECE_MAX);
+	ssize_t len;
+
+	while ((len = tar_writer_read(tar, piece, PIECE_MAX, e)) > 0)
+		if (http_io_chunk(&t->io, piece, (size_t)len) < 0) {
+			len = -EPIPE;
+			break;
+		}
+	tar_writer_close(tar);
+	return (int)len;
+}
+
+/* Sends one archive of all sources. After a failure, the last chunk is missing,
+ * so the client sees that the archive is incomplete. Only the log can have the
+ * reason. */
+static int
+send_sources(struct talk *t, const struct tar_writer_source *from, size_t count,
+	     const char *headers, struct err *e)
+{
 	struct tar_writer *tar;
-	ssize_t len = 1;
 	int r = tar_writer_open(from, &tar, e);
 
 	if (r < 0)
 		return r;
-	r = http_io_answer(&t->io,
+	if (http_io_answer(&t->io,
 			   &(struct http_answer){ .status = 200,
 						  .headers = headers,
 						  .type = "application/x-tar",
-						  .len = HTTP_CHUNKED });
-	while (r == 0 && len > 0) {
-		len = tar_writer_read(tar, piece, PIECE_MAX, e);
-		if (len < 0)
-			log_print(LOG_WARN,
-				  "cannot send the files of %.100s: %s",
-				  t->order.container, e->msg);
-		r = len < 0 ? (int)len
-			    : http_io_chunk(&t->io, piece, (size_t)len);
+						  .len = HTTP_CHUNKED }) < 0) {
+		tar_writer_close(tar);
+		return 0;
 	}
-	tar_writer_close(tar);
+	r = send_archive(t, tar, e);
+	for (size_t i = 1; r == 0 && i < count; i++)
+		r = tar_writer_open(&from[i], &tar, e)
+			    ?: send_archive(t, tar, e);
+	if (r == 0 && t->watched != NULL &&
+	    volumes_measure(t->watched).activity != t->activity)
+		r = err_set(e, -EAGAIN, "they changed during the export");
+	if (r == 0)
+		(void)http_io_chunk(&t->io, "", 0); /* the client may be gone */
+	else if (r != -EPIPE)
+		log_print(LOG_WARN, "cannot send the files of %.100s: %s",
+			  t->order.container, e->msg);
 	return 0;
+}
+
+static int
+send_files(struct talk *t, const struct tar_writer_source *from,
+	   const char *headers, struct err *e)
+{
+	return send_sources(t, from, 1, headers, e);
 }
 
 static int
@@ -305,20 +340,37 @@ write_archive(struct talk *t, struct err *e)
 
 /* ---- volumes --------------------------------------------------------- */
 
+/* Returns a descriptor of the new root directory. */
 static int
-export_dir(struct talk *t, const char *data, bool is_volume, struct err *e)
+enter_dir(const char *path, struct err *e)
 {
-	int dir = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int r = dir < 0 ? err_set(e, -errno, "cannot open %s: %s", data,
-				  strerror(errno))
-			: confine_volume_sender(dir, e);
+	const int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (r < 0)
-		return r;
-	return send_files(t,
-			  &(struct tar_writer_source){ dir, ".", ".",
-						       .is_volume = is_volume },
-			  HTTP_CLOSE, e);
+	if (dir < 0)
+		return err_set(e, -errno, "cannot open %s: %s", path,
+			       strerror(errno));
+	return confine_volume_sender(dir, e) ?: dir;
+}
+
+/* from->dir is the working directory. Without a snapshot, a task that starts or
+ * a program of the host may still write to the files. */
+static int
+send_volume(struct talk *t, const struct tar_writer_source *from, struct err *e)
+{
+	if (str_empty(t->order.snapshot)) {
+		t->watched = from->name;
+		t->activity = volumes_measure(from->name).activity;
+	}
+	return send_files(t, from, HTTP_CLOSE, e);
+}
+
+static int
+export_whole(struct talk *t, const char *data, struct err *e)
+{
+	const struct tar_writer_source all = { enter_dir(data, e), ".", ".",
+					       .is_volume = true };
+
+	return all.dir < 0 ? all.dir : send_volume(t, &all, e);
 }
 
 /* Containers control the path, so no link in it is followed. */
@@ -349,22 +401,49 @@ export_part(struct talk *t, const char *data, struct err *e)
 			       strerror(errno));
 	fs_closep(&top);
 	return confine_volume_sender(dir, e)
-		       ?: send_files(t,
-				     &(struct tar_writer_source){
-					     dir, name, .top = SEED_EXPORTED },
-				     HTTP_CLOSE, e);
+		       ?: send_volume(t,
+				      &(struct tar_writer_source){
+					      dir, name, .top = SEED_EXPORTED },
+				      e);
+}
+
+/* Returns in a child, which can be confined. This process deletes the snapshot
+ * when the child has ended. */
+static int
+fork_exporter(const char *scratch, struct err *e)
+{
+	const pid_t pid = fork();
+
+	if (pid < 0)
+		return err_set(e, -errno, "cannot start a process: %s",
+			       strerror(errno));
+	if (pid == 0) {
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+		(void)close(CHILD_EXTRA); /* it leads out of the snapshot */
+		return 0;
+	}
+	(void)close(CHILD_OUT);
+	(void)waitpid(pid, NULL, 0); /* it has answered the client */
+	_exit(fs_remove_tree(scratch, e) < 0);
 }
 
 static int
 export_volume(struct talk *t, struct err *e)
 {
+	const struct files_order *o = &t->order;
 	const char *data =
-		str_eq(t->order.container, VOLUME_NONE)
-			? t->order.volume
-			: arena_printf(&t->arena, "%s/_data", t->order.volume);
+		str_eq(o->container, VOLUME_NONE)
+			? o->volume
+			: arena_printf(&t->arena, "%s/_data", o->volume);
+	const int r = str_empty(o->scratch) ? 0 : fork_exporter(o->scratch, e);
 
+	if (r < 0)
+		return r;
+	if (!str_empty(o->refusal))
+		return err_set(e, -EBUSY, "%s", o->refusal);
+	data = str_or(o->snapshot, data);
 	return *t->path != '\0' ? export_part(t, data, e)
-				: export_dir(t, data, true, e);
+				: export_whole(t, data, e);
 }
 
 struct outcome {
@@ -459,44 +538,95 @@ migrate(struct talk *t, struct err *e)
 	return 0;
 }
 
-/* ---- writable layers ------------------------------------------------- */
+/* ---- writable layers and anonymous volumes --------------------------- */
+
+/* A kept layer, or the directory of a container that still exists. */
+struct task_files {
+	const char *task_id, *dir;
+	const char *layer;  /* in dir */
+	struct kvs volumes; /* see kept_volumes.h */
+};
+struct task_files_list {
+	struct task_files *v;
+	uint32_t count;
+};
+
+static struct task_files
+container_files(struct talk *t, const char *id)
+{
+	const struct kvs *all = &t->order.anonymous;
+	const char *dir =
+		arena_printf(&t->arena, "%s/containers/%s", t->order.root, id);
+	struct kvs own = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (str_starts(all->v[i].key, id))
+			own = kvs_with(&own, &t->arena,
+				       all->v[i].key + strlen(id) + 1,
+				       all->v[i].value);
+	return (struct task_files){
+		id, dir, "upper", kept_volumes_with_data(dir, &own, &t->arena)
+	};
+}
 
 /* A container that is being removed may be listed, and its layer kept. */
-static struct kept_layers
+static struct task_files_list
 layers_of(struct talk *t)
 {
 	const struct files_order *o = &t->order;
 	const struct kept_layers kept = kept_layers_list(o->root, &t->arena);
 	const struct strings *lists[] = { &o->running, &o->ended };
-	struct kept_layers all = { 0 };
+	struct task_files_list all = { 0 };
 
-	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
-		for (uint32_t i = 0; i < lists[k]->count; i++) {
-			const char *id = lists[k]->v[i];
-			const char *path = arena_printf(
-				&t->arena, "%s/containers/%s/upper", o->root,
-				id);
-
-			if (fs_exists(path))
-				*array_push(&all, &t->arena) =
-					(struct kept_layer){ path,
-							     .task_id = id };
-		}
 	for (uint32_t i = 0; i < kept.count; i++)
 		if (str_eq(kept.v[i].service, o->container))
-			*array_push(&all, &t->arena) = kept.v[i];
+			*array_push(&all, &t->arena) = (struct task_files){
+				kept.v[i].task_id, kept.v[i].path, .layer = "."
+			};
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+		for (uint32_t i = 0; i < lists[k]->count; i++) {
+			const struct task_files f =
+				container_files(t, lists[k]->v[i]);
+
+			if (fs_exists(arena_printf(&t->arena, "%s/%s", f.dir,
+						   f.layer)))
+				*array_push(&all, &t->arena) = f;
+		}
 	return all;
 }
 
+static struct layer_measure
+measure_files(const struct task_files *f, struct arena *a)
+{
+	const struct layer_measure layer =
+		layer_measure(arena_printf(a, "%s/%s", f->dir, f->layer), a);
+	struct layer_measure ret = { .written_at = layer.written_at };
+
+	for (uint32_t i = 0; i < f->volumes.count; i++) {
+		const struct layer_measure m = layer_measure(
+			kept_volume_data(f->dir, f->volumes.v[i].key, a), a);
+		const struct layer_sum sum = layer_total(&m.dirs);
+
+		*array_push(&ret.dirs, a) =
+			(struct layer_dir){ f->volumes.v[i].value, sum.bytes,
+					    sum.files };
+		if (m.written_at > ret.written_at)
+			ret.written_at = m.written_at;
+	}
+	for (uint32_t i = 0; i < layer.dirs.count; i++)
+		*array_push(&ret.dirs, a) = layer.dirs.v[i];
+	return ret;
+}
+
 static void
-list_layers(struct talk *t, struct kept_layers all)
+list_layers(struct talk *t, struct task_files_list all)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	struct layer_rows rows = { 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct layer_measure m =
-			layer_measure(all.v[i].path, &t->arena);
+			measure_files(&all.v[i], &t->arena);
 		struct layer_sum sum = layer_total(&m.dirs);
 
 		for (uint32_t k = 0; k < m.dirs.count; k++)
@@ -513,10 +643,34 @@ list_layers(struct talk *t, struct kept_layers all)
 	answer(t, 200, HTTP_CLOSE, &body);
 }
 
+/* The archive has each volume at its path in the container. */
+static int
+export_layer(struct talk *t, const struct task_files *f, struct err *e)
+{
+	const uint32_t count = f->volumes.count;
+	struct tar_writer_source *all =
+		arena_array(&t->arena, count + 1, sizeof(*all));
+	const int dir = enter_dir(f->dir, e);
+
+	if (dir < 0)
+		return dir;
+	all[0] = (struct tar_writer_source){ dir, f->layer, ".",
+					     .is_continued = count > 0 };
+	for (uint32_t i = 0; i < count; i++)
+		all[i + 1] = (struct tar_writer_source){
+			dir,
+			kept_volume_data(".", f->volumes.v[i].key, &t->arena),
+			arena_printf(&t->arena, ".%.*s", LAYER_PATH_MAX,
+				     f->volumes.v[i].value),
+			.is_continued = i + 1 < count
+		};
+	return send_sources(t, all, count + 1, HTTP_CLOSE, e);
+}
+
 static int
 send_layers(struct talk *t, struct err *e)
 {
-	const struct kept_layers all = layers_of(t);
+	const struct task_files_list all = layers_of(t);
 
 	if (str_empty(t->order.task_id)) {
 		list_layers(t, all);
@@ -524,7 +678,7 @@ send_layers(struct talk *t, struct err *e)
 	}
 	for (uint32_t i = 0; i < all.count; i++)
 		if (str_starts(all.v[i].task_id, t->order.task_id))
-			return export_dir(t, all.v[i].path, false, e);
+			return export_layer(t, &all.v[i], e);
 	return err_set(e, -ENOENT,
 		       "this node has no files of task %.100s of %.100s",
 		       t->order.task_id, t->order.container);

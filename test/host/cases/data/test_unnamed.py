@@ -1,4 +1,5 @@
 """Volumes without a name, and the list of all data."""
+import glob
 import json
 import re
 import time
@@ -54,6 +55,42 @@ def test_they_last_as_with_compose():
                 for r in risks(m).values()]
         check(rows == [("shop_db", "nothing", "everything")] * 2, rows)
         m.swarm("problems")
+
+
+def recovered(c, task, name):
+    to = f"{c.dir}/{name}"
+    c.hosts[0].swarm("service", "recover", "--task", task, "shop_db", to)
+    with open(to + "/d/data/rows") as f:
+        return f.read().strip()
+
+
+@long
+def test_a_stack_file_asks_before_it_leaves_data_behind_and_keeps_it():
+    def text(*keys):
+        return compose_file("volumes: [/empty]", *keys, meaning="stack")
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        load_declaring(c, "/d/data")
+        deploy(m, text())
+        write(m, "orders")
+        first = m.live("shop_db")[0]["ID"]
+        wait_for("the node has reported the data", lambda: "--accept data:shop_db" in m.deploy(
+            "shop", "--dry-run", stdin=text("environment: [A=1]").encode(), ok=None))
+        refusal = m.deploy("shop", stdin=text("environment: [A=1]").encode(), ok=False)
+        check(f"--task {first[:12]}" in refusal and "/empty" not in refusal, refusal)
+        m.swarm("service", "update", "--force", "shop_db", ok=False)
+        has(m, "orders")
+        deploy(m, text("environment: [A=1]"), "--accept", "data:shop_db")
+        m.swarm("exec", "shop_db", "test", "!", "-e", "/d/data/rows")
+        check(recovered(c, first, "ended") == "orders", "a task in the history")
+        write(m, "invoices")
+        second = m.live("shop_db")[0]["ID"]
+        crash(m)
+        m.wait_running("shop_db")
+        m.swarm("stack", "rm", "--detach=false", "shop")
+        wait_for("the containers are gone", lambda: not glob.glob(m.root + "/containers/*"))
+        check(len(glob.glob(m.root + "/layers/*")) == 2, "only volumes with data are kept")
+        check((recovered(c, first, "1"), recovered(c, second, "2")) == ("orders", "invoices"), "removed tasks")
 
 
 @long

@@ -4,6 +4,7 @@
  */
 #include "core/api/impact/impact.h"
 
+#include "core/codec/strings.h"
 #include "core/model/compose_names.h"
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
@@ -324,6 +325,47 @@ T(files_outside_of_volumes_stop_nothing_and_can_be_recovered)
 		"data:");
 	EQ(shop_ask(&s, "GET /stacks/shop/risks", NULL), 200);
 	HAS(s.answer, "shop_web would lose 20MB in 3 files (/app/uploads)");
+}
+
+T(data_in_an_anonymous_volume_stops_only_our_own_client)
+{
+	const char *next = SPEC("shop", "web", "", V("2"), "");
+	const char *deploy = "POST /stacks/shop/deploy";
+	struct task *t;
+
+	OPEN(s);
+	put(&s, with(&s, SPEC("shop", "web", "", V("1"), "")));
+	t = object_clone(task_of(&s, "shop_web"));
+	strings_add(&t->status.unnamed, object_arena(t), "/data");
+	ct_put(&s.c, object_clone(t), TX_ANY);
+	MISSING(of_put(&s, deploy, with(&s, next)), "data:");
+	t->status.unnamed_with_data = t->status.unnamed;
+	ct_put(&s.c, t, TX_ANY);
+	HAS(of_put(&s, deploy, with(&s, next)), "refused data:shop_web");
+	HAS(of_put(&s, "POST /services/x/update?complete=true", with(&s, next)),
+	    "refused data:shop_web");
+	HAS(of_put(&s, "POST /services/x/update", with(&s, next)),
+	    "told data:shop_web");
+	HAS(of_put(&s, "POST /stacks/shop/deploy?accept=data:shop_web",
+		   with(&s, next)),
+	    "accepted data:shop_web");
+	HAS(of_put(&s, deploy,
+		   with(&s, SPEC("shop", "web", "", VOLUME("rows"), ""))),
+	    "told data:shop_web: the new mount");
+	HAS(of_delete(&s, "DELETE /stacks/shop", named(&s, "shop_web")),
+	    "swarm service recover --task ");
+	MISSING(of_put(&s, deploy,
+		       with(&s,
+			    SPEC("shop", "web", ",\"a\":\"b\"", V("1"), ""))),
+		"data:");
+	MISSING(of_put(&s, deploy,
+		       with(&s, SPEC("shop", "web", SAFE, V("2"), ""))),
+		"anonymous");
+	MISSING(of_put(&s, deploy,
+		       with(&s, SPEC("shop", "web",
+				     ",\"" LABEL_EPHEMERAL "\":\"/data\"",
+				     V("2"), ""))),
+		"data:");
 }
 
 T(files_that_each_container_recreates_are_not_reported_again)

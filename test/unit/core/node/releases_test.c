@@ -122,7 +122,8 @@ static const char *const unmarked[] = {
 	"Variable.SourceMissing",
 	/* It is only in a response, and an older client skips it. */
 	"Variables.Contents",
-	"",
+	/* Without it, a change is not refused; the node still keeps the data. */
+	"TaskStatus.UnnamedWithData",
 };
 
 /* The words of each enum. The previous release refuses an object or message
