@@ -393,6 +393,14 @@ bool node_volume_is_mounted(const struct node *n, const char *name);
 struct volume_pause node_volume_pause(const struct node *n,
 				      const struct volume_report *names,
 				      uint64_t needs_ms, struct arena *a);
+/* Returns the order for a snapshot of a volume or path that a client exports,
+ * without its source and ID. The leader knows nothing of it. */
+struct volume_order node_export_order(const struct node *n, const char *name,
+				      const struct kvs *labels);
+/* Like node_volume_pause(), for such an order. */
+struct volume_pause node_export_pause(const struct node *n,
+				      const struct volume_order *o,
+				      uint64_t needs_ms, struct arena *a);
 /* The orders that let this peer read volumes; valid until the next step. */
 struct volume_orders node_volume_offers(const struct node *n, const char *peer,
 					struct arena *a);

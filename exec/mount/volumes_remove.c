@@ -7,11 +7,13 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include "core/base/mem.h"
@@ -24,6 +26,7 @@
 
 #define GONE "~removed" /* volume names cannot contain "~" */
 #define STUCK GONE "-stuck"
+#define SCRATCH GONE "-scratch."
 #define DRAFT_S 3600 /* after this, its process is assumed dead */
 
 static void
@@ -71,10 +74,21 @@ volumes_is_garbage(const char *name)
 }
 
 static bool
+is_locked(DIR *dir, const char *name)
+{
+	own_fd int fd =
+		openat(dirfd(dir), name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	return fd < 0 || flock(fd, LOCK_SH | LOCK_NB) < 0;
+}
+
+static bool
 is_garbage(DIR *dir, const char *name)
 {
 	struct stat st;
 
+	if (str_starts(name, SCRATCH))
+		return !is_locked(dir, name);
 	return str_starts(name, GONE) ||
 	       (str_starts(name, VOLUME_DIR_NEW) &&
 		fstatat(dirfd(dir), name, &st, 0) == 0 &&
@@ -137,6 +151,43 @@ volumes_sweep(const char *root)
 		(void)pthread_detach(thread);
 	else
 		mem_free(copy);
+}
+
+/* It gets its name only when it is locked, or a sweep could delete it. */
+int
+volumes_make_scratch(const char *root, struct arena *a, const char **ret_path,
+		     struct err *e)
+{
+	const unsigned long long number = random_u64();
+	const char *draft = arena_printf(
+		a, "%s/volumes/" VOLUME_DIR_NEW "%016llx", root, number);
+	const char *path =
+		arena_printf(a, "%s/volumes/" SCRATCH "%016llx", root, number);
+	const int r = fs_mkdirs(draft, 0700, e);
+	own_fd int lock = r < 0 ? r : volume_dir_lock(draft, e);
+
+	if (lock < 0)
+		return lock;
+	if (rename(draft, path) < 0)
+		return err_set(e, -errno, "cannot create %s: %s", path,
+			       strerror(errno));
+	*ret_path = path;
+	return fs_take(&lock);
+}
+
+bool
+volumes_have_scratch(const char *root)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	DIR *dir = opendir(arena_printf(&a, "%s/volumes", root));
+	const struct dirent *d;
+	bool found = false;
+
+	while (dir != NULL && !found && (d = readdir(dir)) != NULL)
+		found = str_starts(d->d_name, SCRATCH);
+	if (dir != NULL)
+		closedir(dir);
+	return found;
 }
 
 int

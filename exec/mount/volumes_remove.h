@@ -20,7 +20,14 @@ bool volumes_is_garbage(const char *name);
 bool volumes_is_stuck(const char *name);
 /* Starts a thread that deletes the files of removed volumes. */
 void volumes_sweep(const char *root);
-/* Does both for these names. Volumes that are missing are not an error. */
+/* Creates a directory in ROOT/volumes for a temporary copy. Returns a
+ * descriptor that holds its lock: volumes_sweep() deletes the directory once
+ * all processes have closed that. *ret_path is in a. */
+int volumes_make_scratch(const char *root, struct arena *a,
+			 const char **ret_path, struct err *e);
+bool volumes_have_scratch(const char *root);
+/* Sets these volumes aside, and sweeps. Volumes that are missing are not an
+ * error. */
 void volumes_drop(const char *root, const struct strings *names);
 
 /* Returns the size of all files below dir in bytes, 0 if it does not exist.

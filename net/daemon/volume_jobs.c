@@ -21,7 +21,8 @@
 #include "net/daemon/image_share.h"
 #include "net/socket/kept_connections.h"
 
-#define SENDERS_MAX 64 /* concurrent senders */
+#define SNAPSHOT_JOB UINT64_MAX /* the ID of all jobs for exports */
+#define SENDERS_MAX 64		/* concurrent senders */
 /* How long a tunnel waits for its next look. The source waits longer. */
 #define TUNNEL_MS UINT64_C(15000)
 #define CHANGES                                                                \
@@ -46,6 +47,7 @@ struct job {
 	int peer_fd;  /* is kept if the job succeeds; or -1 */
 	char *peer;
 	struct child *child;
+	struct snapshot_job *snapshot; /* or NULL */
 };
 
 /* ---- the directory ------------------------------------------------------- */
@@ -107,12 +109,23 @@ job_free(struct job *j)
 }
 
 static void
+deliver(struct job *j, const struct volume_result *r)
+{
+	j->done = r->kind == RESULT_DONE;
+	if (j->id != SNAPSHOT_JOB) {
+		inbox_add(&j->d->inbox, EVENT_VOLUMES, .volumes = r);
+	} else if (j->done) {
+		j->snapshot->ended(j->snapshot, r);
+		j->snapshot = NULL;
+	}
+}
+
+static void
 end(struct job *j, const char *why)
 {
 	if (!j->done)
-		inbox_add(&j->d->inbox, EVENT_VOLUMES,
-			  .volumes = &(struct volume_result){
-				  RESULT_DONE, j->id, .err = why });
+		deliver(j, &(struct volume_result){ RESULT_DONE, j->id,
+						    .err = why });
 	if (j->drops)
 		volumes_sweep(j->d->options.root);
 	job_free(j);
@@ -124,7 +137,11 @@ pause_writers(struct job *j, const struct volume_result *q)
 {
 	owned(arena_fini) struct arena a = { 0 };
 	struct volume_pause p =
-		node_volume_pause(j->d->node, &q->report, q->pause_ms, &a);
+		j->snapshot != NULL
+			? node_export_pause(j->d->node, &j->snapshot->order,
+					    q->pause_ms, &a)
+			: node_volume_pause(j->d->node, &q->report, q->pause_ms,
+					    &a);
 
 	for (uint32_t i = 0;
 	     j->pause_fd >= 0 && p.err == NULL && i < p.tasks.count; i++) {
@@ -162,10 +179,9 @@ on_report(void *ctx, const void *report)
 	if (j->done || (r.kind != RESULT_DONE && r.kind != RESULT_PROGRESS))
 		return;
 	r.job = j->id;
-	j->done = r.kind == RESULT_DONE;
 	if (!str_empty(r.err))
 		fs_closep(&j->peer_fd);
-	inbox_add(&j->d->inbox, EVENT_VOLUMES, .volumes = &r);
+	deliver(j, &r);
 }
 
 static void
@@ -189,6 +205,8 @@ cancel(struct volume_jobs *v, uint64_t id)
 
 		if (j->id == id || id == 0) {
 			child_kill(j->child);
+			if (j->snapshot != NULL)
+				j->snapshot->ended(j->snapshot, NULL);
 			job_free(j);
 		}
 	}
@@ -217,7 +235,8 @@ start_child(struct job *j, struct child_config config, bool may_pause,
 	theirs = ends[1];
 	config.extra_fd = may_pause ? theirs : 0;
 	config.out_fd = j->peer_fd >= 0 ? j->peer_fd : 0;
-	config.argument = j->d->volume_jobs->dir;
+	config.argument =
+		j->snapshot != NULL ? j->snapshot->dir : j->d->volume_jobs->dir;
 	config.second_argument = j->d->options.run;
 	config.report_type = &volume_result_type;
 	config.report = on_report;
@@ -301,6 +320,26 @@ volume_jobs_start(struct daemon *d, const struct volume_job *job)
 		start(d, *job);
 }
 
+void
+volume_jobs_snapshot(struct daemon *d, struct snapshot_job *s)
+{
+	struct volume_order order = s->order;
+	const struct volume_job job = { JOB_EXPORT, SNAPSHOT_JOB,
+					.orders.all = { &order, 1 } };
+	const struct child_config config = {
+		.command = "volume-job",
+		.order_type = &volume_job_type,
+		.order = &job,
+	};
+	struct job *j = job_new(d, SNAPSHOT_JOB);
+	struct err e;
+
+	order.name = s->source;
+	j->snapshot = s;
+	if (start_child(j, config, true, &e) < 0)
+		end(j, e.msg);
+}
+
 /* ---- other nodes --------------------------------------------------------- */
 
 void
@@ -370,6 +409,8 @@ volume_jobs_open(struct daemon *d)
 		ev_io_start(d->loop, &v->changes);
 	}
 	volume_jobs_rescan(d);
+	if (volumes_have_scratch(d->options.root))
+		volumes_sweep(d->options.root);
 }
 
 void

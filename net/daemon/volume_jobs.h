@@ -16,6 +16,18 @@ struct daemon;
 void volume_jobs_open(struct daemon *d);
 void volume_jobs_close(struct daemon *d); /* before children_fini() */
 void volume_jobs_start(struct daemon *d, const struct volume_job *job);
+
+/* A snapshot for an export, which the job writes to dir. */
+struct snapshot_job {
+	const char *dir;
+	struct volume_order order; /* from node_export_order(), with an ID */
+	const char *source;	   /* the directory to copy */
+	/* Called once. r is NULL if the daemon is stopping. */
+	void (*ended)(struct snapshot_job *s, const struct volume_result *r);
+};
+/* s is borrowed until ended() is called, which may be immediately. */
+void volume_jobs_snapshot(struct daemon *d, struct snapshot_job *s);
+
 /* Makes the node rescan its volumes. */
 void volume_jobs_rescan(struct daemon *d);
 /* Owns fd, the connection of that node. */

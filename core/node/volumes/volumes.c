@@ -660,16 +660,16 @@ pause_limit_ms(const struct volume_orders *all, const char *name)
 	return ms;
 }
 
-struct volume_pause
-node_volume_pause(const struct node *n, const struct volume_report *names,
-		  uint64_t needs_ms, struct arena *a)
+static struct volume_pause
+pause_for(const struct node *n, const struct volume_orders *orders,
+	  const struct volume_report *names, uint64_t needs_ms, struct arena *a)
 {
 	struct volume_pause p = { 0 };
 	char limit[TIME_TEXT_MAX];
 
 	for (uint32_t i = 0; i < names->facts.count; i++) {
 		const char *name = str_or(names->facts.v[i].name, "");
-		uint64_t ms = pause_limit_ms(&n->volumes.gate.orders, name);
+		uint64_t ms = pause_limit_ms(orders, name);
 
 		if (ms == 0)
 			return (struct volume_pause){
@@ -692,6 +692,42 @@ node_volume_pause(const struct node *n, const struct volume_report *names,
 				     ", so no pause was attempted");
 	}
 	return p;
+}
+
+struct volume_pause
+node_volume_pause(const struct node *n, const struct volume_report *names,
+		  uint64_t needs_ms, struct arena *a)
+{
+	return pause_for(n, &n->volumes.gate.orders, names, needs_ms, a);
+}
+
+/* A worker learns the cluster's settings for volumes only from its orders. */
+struct volume_order
+node_export_order(const struct node *n, const char *name,
+		  const struct kvs *labels)
+{
+	const struct volume_orders *all = &n->volumes.gate.orders;
+	const int64_t labeled_ns = protection_of(labels).max_pause_ns;
+	struct volume_order o = order_backup_snapshot(
+		(struct copy_name){ .name = name, .epoch = 1 },
+		pause_limit_ms(all, name)
+			?: (uint64_t)(labeled_ns / NS_PER_MS));
+
+	for (uint32_t i = 0; i < all->all.count; i++)
+		o.may_track |= all->all.v[i].may_track;
+	return o;
+}
+
+struct volume_pause
+node_export_pause(const struct node *n, const struct volume_order *o,
+		  uint64_t needs_ms, struct arena *a)
+{
+	struct volume_orders orders = { 0 };
+	struct volume_report names = { 0 };
+
+	*array_push(&orders.all, a) = *o;
+	array_push(&names.facts, a)->name = o->name;
+	return pause_for(n, &orders, &names, needs_ms, a);
 }
 
 /* Docker's clients rely on the refusal, and do not ask for a report. */

@@ -8,6 +8,7 @@
  *    PROBE    -> DONE       writes to the disk, and syncs
  *    RECEIVE  -> PROGRESS, any number; then DONE       one round of the order
  *    STANDBY, STILL         the same, for the orders of one group
+ *    EXPORT                 a STILL that the driver starts for a client
  *    FILL                   the same, for a VOLUME_FILL, SWAP or UNFILL
  *    COMPARE  -> DONE       its one fact has the result of the order
  *    WATCH    -> PROGRESS with the IDs of the orders' volumes that were
@@ -32,6 +33,7 @@ enum volume_job_kind {
 	JOB_FILL,
 	JOB_COMPARE,
 	JOB_WATCH,
+	JOB_EXPORT,
 };
 /* Which blocks of its copy a sync reads from the disk and verifies. */
 enum volume_check {

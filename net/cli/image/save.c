@@ -80,15 +80,9 @@ cmd_volume_export(struct cli *cli, const struct parsed *p)
 	struct volume_place v;
 	int rc = volume_find(cli, p->args.v[0], flag_str(p, "on"), CHOOSE_USED,
 			     &v, &s.e);
-	const char *users = volume_users(v.row, &cli->arena);
 
 	if (rc == 0)
 		rc = output_open(&s);
-	if (rc == 0 && *users != '\0' && tree_get(v.row, "Idle") == NULL)
-		fprintf(cli->err,
-			"WARNING: the volume is used by %s; if files change "
-			"during the export, the archive will be inconsistent\n",
-			cli_clean(&cli->arena, users));
 	if (rc == 0)
 		rc = run_save(&s, volume_path(cli, &v, "/export"));
 	/* The user may delete the volume next. */

@@ -11,6 +11,8 @@
 #include "net/http/server.h"
 #include "exec/mount/volumes_api.h"
 
+struct files_order;
+
 /* Bytes of a log that are queued for a client that reads slowly. */
 #define LOG_QUEUE_MAX 524288
 
@@ -46,6 +48,9 @@ void api_exec(struct daemon *d, const struct request *r);
 /* Refuses a request for another node, which could not be passed on. */
 bool api_is_for_here(struct daemon *d, const struct request *r);
 void api_files(struct daemon *d, const struct request *r);
+/* export.c: owns client. If tasks are writing to the files of this
+ * OP_VOLUME_EXPORT, it takes a snapshot before it hands the client over. */
+void api_export(struct daemon *d, const struct files_order *o, int client);
 void api_images(struct daemon *d, const struct request *r);
 void api_image_pull(struct daemon *d, const struct request *r);
 void api_image_send(struct daemon *d, const struct request *r);

@@ -126,6 +126,10 @@ api_files(struct daemon *d, const struct request *r)
 	if (c.task != NULL && !c.runs)
 		o.left = files_left_of(d, c.task, &a);
 	o.typed = (struct bytes){ (const uint8_t *)typed.p, typed.len };
+	if (r->op == OP_VOLUME_EXPORT) {
+		api_export(d, &o, client);
+		return;
+	}
 	api_hand_over(d,
 		      (struct child_config){
 			      .command = "container-files",

@@ -102,6 +102,8 @@ work(char **argv, const struct volume_job *job, struct arena *a,
 	case JOB_STILL:
 	case JOB_COMPARE:
 		return volume_receive(dir, run, job, ret, e);
+	case JOB_EXPORT:
+		return volume_snapshot(dir, run, *job, ret, e);
 	case JOB_FILL:
 		return volume_fill(dir, job, a, e);
 	case JOB_WATCH:

@@ -47,6 +47,10 @@ int volume_receive(const char *dir, const char *run,
 		   const struct volume_job *job, struct volume_result *ret,
 		   struct err *e);
 
+/* The same for a JOB_EXPORT. */
+int volume_snapshot(const char *dir, const char *run, struct volume_job job,
+		    struct volume_result *ret, struct err *e);
+
 /* volume_fill.c: does a JOB_FILL, and confines this process. */
 int volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
 		struct err *e);

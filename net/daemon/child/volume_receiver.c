@@ -13,19 +13,25 @@
 #include <unistd.h>
 
 #include "core/base/str.h"
+#include "core/base/time_text.h"
+#include "core/model/disk_space.h"
 #include "core/model/reason/reason.h"
 #include "core/protocol/volume/tracking.h"
 #include "core/protocol/volume/verbs.h"
 #include "exec/copier/mirror/mirror.h"
 #include "exec/copier/mirror/scrub.h"
 #include "exec/copier/mirror/verify.h"
+#include "exec/copier/room.h"
+#include "exec/host/host.h"
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_remove.h"
 #include "exec/os/child.h"
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
+#include "exec/os/subvolume.h"
 #include "net/daemon/child/volume_link.h"
 #include "net/remote/peer_client.h"
 #include "net/remote/peer_server.h"
@@ -436,4 +442,45 @@ volume_receive(const char *dir, const char *run, const struct volume_job *job,
 	if (r < 0 && job->kind == JOB_RECEIVE)
 		return err_wrap(e, r, "volume %s", str_or(w.o->name, ""));
 	return r;
+}
+
+/* ---- a snapshot for an export -------------------------------------------- */
+
+/* A disk that is nearly full takes no new tasks, and loses its kept layers. So
+ * the copy must not bring it there. */
+static int
+check_room(const char *dir, const char *source, struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	own_fd int from = open(source, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	own_fd int to = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char size[TIME_TEXT_MAX];
+	struct disk_space disk;
+	struct tree_measure m;
+
+	if (from < 0 || to < 0 || subvolume_can_snapshot(from, to))
+		return 0;
+	m = volumes_measure(arena_printf(&a, "%s/.", source));
+	if (room_check(to, m.disk_bytes, m.inodes, e) < 0)
+		return -ENOSPC;
+	if (!host_disk_space(dir, &disk) || disk_is_short(&disk))
+		return 0;
+	disk.free_bytes -= min_u64(m.disk_bytes, disk.free_bytes);
+	size_human(m.disk_bytes, size);
+	if (!disk_is_short(&disk))
+		return 0;
+	return err_because(e, REASON_NEEDS_ROOM,
+			   err_set(e, -ENOSPC,
+				   "a copy of %s would nearly fill the disk; "
+				   "make room there",
+				   size));
+}
+
+int
+volume_snapshot(const char *dir, const char *run, struct volume_job job,
+		struct volume_result *ret, struct err *e)
+{
+	job.kind = JOB_STILL;
+	return check_room(dir, job.orders.all.v[0].name, e)
+		       ?: volume_receive(dir, run, &job, ret, e);
 }

@@ -25,6 +25,7 @@
 #include "exec/mount/lineage_file.h"
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_dir.h"
+#include "exec/mount/volumes_remove.h"
 #include "exec/os/child.h"
 #include "exec/os/confine.h"
 #include "exec/os/fs.h"
@@ -245,10 +246,22 @@ is_on_ext4(int data, int dir)
 	       ours.st_dev == theirs.st_dev;
 }
 
+/* The snapshot of an export is in a scratch directory below it. */
+static int
+open_volumes(struct round *w)
+{
+	const bool is_scratch = volumes_is_garbage(strrchr(w->dir, '/') + 1);
+
+	return open_dir(
+		is_scratch ? arena_printf(&w->pausing.arena, "%s/..", w->dir)
+			   : w->dir,
+		&w->e);
+}
+
 static void
 prepare_tracking(struct round *w)
 {
-	own_fd int dir = open_dir(w->dir, &w->e);
+	own_fd int dir = open_volumes(w);
 	struct mirror_sender *c = &w->config;
 	bool is_wanted = false;
 

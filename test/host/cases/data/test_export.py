@@ -1,4 +1,5 @@
 """swarm volume export and import."""
+import glob
 import io
 import os
 import socket
@@ -7,8 +8,10 @@ import subprocess
 import tarfile
 
 from cluster import Cluster
-from data import describe, home, keeper, load, log, path, put, says
-from node import Background, check, check_in, wait_for
+from data import IMAGE, describe, home, keeper, load, log, path, put, says
+from node import SWARM, Background, check, check_in, long, wait_for
+from test_disk import Small
+from test_up import service, shop, write
 
 MIB = 1 << 20
 # Owner, user 70, group, mask and others, as the kernel encodes an ACL.
@@ -84,6 +87,121 @@ def test_an_archive_of_a_volume_keeps_holes_and_attributes():
         got = contents(c.dir + "/gnu")
         for name in SPARSE:
             check(got[name] == want[name], f"GNU tar unpacks {name}")
+
+
+# Writes the same number to two directories, one after the other.
+COUNTS = ("cd /d; for t in a b; do mkdir -p $t; head -c {size} /dev/urandom >$t/table; done; "
+          "while :; do n=$((n + 1)); for t in a b; do echo $n >new; busybox mv new $t/number; done; "
+          "sleep 0.02; done")
+
+
+def counter(m, size):
+    m.create("--name", "db", "--no-resolve-image", "--mount", "source=db,target=/d",
+             "--stop-grace-period", "0s", "--entrypoint", "sh", IMAGE, "-c", COUNTS.format(size=size))
+    wait_for("it counts", lambda: os.path.exists(path(m, "db", "b/number")))
+
+
+def snapshots(m):
+    return glob.glob(m.root + "/volumes/~*")
+
+
+class SlowExport:
+    """An export that has begun, and waits for its reader."""
+
+    def __init__(self, m, *flags):
+        self.process = subprocess.Popen([SWARM, "-H", m.host, "volume", "export", *flags, "db"],
+                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.head = self.process.stdout.read(512)
+
+    def finish(self):
+        archive = self.head + self.process.stdout.read()
+        self.process.stdout.close()
+        return self.process.wait(), archive
+
+
+def number_in(m):
+    with open(path(m, "db", "b/number")) as f:
+        return int(f.read())
+
+
+def test_a_volume_in_use_is_exported_as_of_one_instant():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        load(c)
+        counter(m, 4 * MIB)
+        export = SlowExport(m)
+        began = number_in(m)
+        wait_for("the service keeps writing", lambda: number_in(m) > began + 5)
+        status, archive = export.finish()
+        with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+            a, b = (int(tar.extractfile(f"./{t}/number").read()) for t in "ab")
+        check(status == 0 and a - b in (0, 1) and b <= began, (status, a, b, began))
+        wait_for("the snapshot is deleted", lambda: not snapshots(m))
+
+        export = SlowExport(m)
+        check(snapshots(m), "there is no snapshot")
+        export.process.kill()
+        export.finish()
+        wait_for("it is deleted after the client's death", lambda: not snapshots(m))
+
+        m.swarm("service", "scale", "db=0")
+        wait_for("the task is gone", lambda: not m.tasks("db"))
+        export = SlowExport(m)
+        check(not snapshots(m), "a volume at rest needs no snapshot")
+        put(path(m, "db", "late"), b"x")
+        check(export.finish()[0] != 0, "a write during the export was not noticed")
+
+
+@long
+def test_a_snapshot_is_deleted_after_a_restart_and_a_power_cut():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        load(c)
+        counter(m, 4 * MIB)
+        export = SlowExport(m)
+        m.kill()
+        m.start()
+        status, archive = export.finish()
+        check(status == 0 and len(archive) > 8 * MIB, "the export has ended with the daemon")
+        wait_for("the snapshot is deleted", lambda: not snapshots(m))
+        export = SlowExport(m)
+        m.power_off()
+        export.finish()
+        check(snapshots(m), "there is no snapshot")
+        m.boot()
+        wait_for("the next daemon deletes it", lambda: not snapshots(m))
+
+
+@long
+def test_an_export_without_room_for_its_snapshot_is_refused():
+    with Small("64m") as s:
+        m = s.n
+        m.init()
+        load(m, m)
+        counter(m, 16 * MIB)
+        check_in("stop those tasks first", m.swarm("volume", "export", "-o", m.dir + "/a", "db", ok=False))
+        wait_for("nothing is left", lambda: not snapshots(m))
+        m.swarm("service", "scale", "db=0")
+        wait_for("the task is gone", lambda: not m.tasks("db"))
+        m.swarm("volume", "export", "-o", m.dir + "/a", "db")
+
+
+@long
+def test_a_project_directory_in_use_is_fetched_as_of_one_instant():
+    for is_protected in True, False:
+        with Cluster(managers=1) as c:
+            p = shop(c, {"data/keep": "1"})
+            p.variables = ["XDG_CONFIG_HOME=/mnt/config"]
+            write(p, is_protected, web=service("./data:/d", entrypoint=[
+                "sh", "-c", COUNTS.format(size=4 * MIB).replace("$", "$$")]))
+            p.swarm("up")
+            says(c.hosts[0], "number", "exec", "shop_web", "sh", "-c", "ls /d/b")
+            p.swarm("compose", "fetch", "data")
+            a, b = (int(p.get(f"data/{t}/number")) for t in "ab")
+            check(a - b in (0, 1), (a, b))
+            p.swarm("compose", "fetch", "data/b/number")
+            check(int(p.get("data/b/number")) > b, "a single file")
+            wait_for("the snapshots are deleted", lambda c=c: not snapshots(c.hosts[0]))
 
 
 def test_a_failed_import_changes_nothing():

@@ -44,11 +44,6 @@ def test_a_stack_starts_on_one_host_and_can_be_gathered():
         m.swarm("stack", "gather", "shop")
         check_in("no such stack", m.swarm("stack", "gather", "other", ok=False))
 
-        check_in("WARNING", m.swarm("volume", "export", "-o", c.dir + "/a", "shop_rows", stderr=True))
-        m.swarm("stack", "stop", "--stack", "shop")
-        check("WARNING" not in m.swarm("volume", "export", "-o", c.dir + "/b", "shop_rows",
-                                       stderr=True), "a stopped stack writes nothing")
-
 
 @long
 @real_timeouts
