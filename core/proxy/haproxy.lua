@@ -6,6 +6,7 @@ local TAKEN_BYTES_MAX = 12288
 local DECODINGS_MAX, HOPS_MAX, UNKNOWN = 3, 32, "0.0.0.0"
 -- The fields of a route.
 local FLAGS, USERS, BODY, DROPPED, ASK, PAGE, RETRY = 2, 4, 5, 6, 7, 11, 13
+local ALLOW, PASS = 3, 12
 local routes = Map.new("/proxy/routes.map", Map._beg)
 local peers = Map.new("/proxy/peers.map", Map._ip)
 
@@ -161,6 +162,88 @@ core.register_action("client", { "http-req" }, function(txn)
 		txn:set_var("txn.client", client or UNKNOWN)
 		if not (client and peers:lookup(client) or ""):find("t") then
 			return
+		end
+	end
+end)
+
+-- Returns the 32 digits by which the lists have an address, or nil.
+local function hex_of(address)
+	local packed = address:gsub("(%d+)%.(%d+)%.(%d+)%.(%d+)$", function(...)
+		for _, byte in ipairs({ ... }) do
+			if #byte > 3 or tonumber(byte) > 255 then
+				return nil
+			end
+		end
+		return (address:find(":") and "%02X%02X:%02X%02X" or
+		    "::FFFF:%02X%02X:%02X%02X"):format(...)
+	end)
+	local function digits(part)
+		return (part:gsub("(%x+):?", function(group)
+			return ("0"):rep(4 - #group) .. group:upper()
+		end))
+	end
+	local head, tail = packed:match("^(.-)::(.*)$")
+
+	if head then
+		head, tail = digits(head), digits(tail)
+		packed = head .. ("0"):rep(32 - #head - #tail) .. tail
+	else
+		packed = digits(packed)
+	end
+	return #packed == 32 and packed:match("^%x+$") or nil
+end
+
+-- As in haproxy.cfg, a subnet admits a peer only if it is as narrow as its own.
+local function is_listed(list, address)
+	local hex = hex_of(address)
+	local bits = hex and routes:lookup(list .. ":" .. hex)
+
+	return bits and tonumber(bits) >=
+	    tonumber(field(peers:lookup(address) or "0", 1))
+end
+
+local client_headers = set_of([[
+	x-forwarded-for x-real-ip cf-connecting-ip true-client-ip
+]])
+
+-- Returns the addresses for which the request says that it was forwarded. Of a
+-- trusted peer, only X-Forwarded-For counts, without the trusted proxies.
+local function origins_of(txn)
+	local headers, all = txn.http:req_get_headers(), {}
+	local is_trusted = txn:get_var("sess.trusted")
+	local function add(hop)
+		local address = address_of(hop) or "unknown"
+
+		if hop ~= "" and not (is_trusted and hex_of(address) and
+		    (peers:lookup(address) or ""):find("t")) then
+			all[#all + 1] = address
+		end
+	end
+
+	for name in pairs(is_trusted and { ["x-forwarded-for"] = true } or
+	    client_headers) do
+		for _, line in pairs(headers[name] or {}) do
+			line:gsub("[^%s,]+", add)
+		end
+	end
+	for _, line in pairs(not is_trusted and headers.forwarded or {}) do
+		line:lower():gsub('%f[%w]for="?([^%s,;"]*)', add)
+	end
+	return all
+end
+
+core.register_action("origins", { "http-req" }, function(txn)
+	local all = origins_of(txn)
+
+	for name, nth in pairs({ allowed = ALLOW, passes = PASS }) do
+		local list = of_route(txn, nth)
+		local matches = list ~= "" and #all <= HOPS_MAX
+
+		for _, address in ipairs(all) do
+			matches = matches and is_listed(list, address)
+		end
+		if matches then
+			txn:set_var("txn.origin_" .. name, true)
 		end
 	end
 end)
@@ -356,9 +439,8 @@ core.register_action("ask", { "http-req" }, function(txn)
 	end
 end)
 
--- The service may have renewed the session. No shared cache may keep that.
+-- The service may have renewed the session.
 core.register_action("renew", { "http-res" }, function(txn)
-	txn.http:res_add_header("cache-control", "private")
 	for cookie in txn:get_var("txn.cookies"):gmatch("[^\n]+") do
 		txn.http:res_add_header("set-cookie", cookie)
 	end

@@ -107,6 +107,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif self.path.startswith("/crash/"):
             self.read_body()
             self.close_connection = True
+        elif self.path == "/cacheable":
+            self.answer(200, b"", Cache_Control="Public, max-age=60, s-maxage=600",
+                        CDN_Cache_Control="max-age=600")
         elif self.path == "/page":
             self.answer(200, PAGE, Content_Type="text/html")
         elif self.path == "/verify":

@@ -56,7 +56,8 @@ def check_client(m):
     for ip, path, status in ((m.ip, "four", 200), (m.ip, "six", 403),
                              ("fd09::1", "four", 403), ("fd09::1", "six", 200)):
         equal(get(ip, "https://a.test/" + path,
-                  {"X-Forwarded-For": "fd09::7"}).status, status)
+                  {"X-Forwarded-For": "fd09::7" if path == "six" else CLIENT}).status,
+              status)
 
 
 def check_guards(m):
@@ -103,7 +104,7 @@ def check_changes(m):
     m.swarm("update", "--trusted-proxy", CLIENT, "--trusted-proxy", "192.0.2.1",
             "--proxy-log", "all", "--proxy-metrics", "9101")
     check_in(f"trusted-proxy: {CLIENT},192.0.2.1\n", m.swarm("info"))
-    wait_status(m, "https://a.test/six", 200, {"X-Forwarded-For": "::1, fd09::7"})
+    wait_status(m, "https://a.test/six", 200, {"X-Forwarded-For": "fd09::8, fd09::7"})
     kept = Client(m.ip, "https://a.test/six")
     equal([kept.ask(h).status for h in ({"X-Forwarded-For": "fd09::7"}, {})],
           [200, 403])

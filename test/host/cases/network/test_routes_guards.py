@@ -149,7 +149,8 @@ def check_chains(c):
     wait_status(m, "http://office.test", 403)
     for chain, client, status in (
             ("10.1.1.1", "10.1.1.1", 200),
-            ("192.0.2.1, 10.1.1.1", "10.1.1.1", 200),
+            ("10.1.1.2, 10.1.1.1", "10.1.1.1", 200),
+            ("192.0.2.1, 10.1.1.1", "10.1.1.1", 403),
             ("10.1.1.1, 192.0.2.1", "192.0.2.1", 403),
             ("10.1.1.1, 192.0.2.1, 10.8.0.1, fd08::1", "192.0.2.1", 403),
             ("10.1.1.1:5000, [fd08::1]:443", "10.1.1.1", 200),
@@ -213,6 +214,54 @@ def test_no_client_gets_around_a_guard():
 @long
 def test_no_client_gets_around_a_guard_with_the_oldest_haproxy():
     check_clients(newer=False)
+
+
+def check_untrusted_balancer(m):
+    """This client is on the list, and forwards the requests of others."""
+    for name, value, status in (
+            ("X-Ship-Ip", "192.0.2.1", 200), ("X-Forwarded-For", "10.1.1.1", 200),
+            ("X-Forwarded-For", "10.1.1.1:5000, [fd08::1]:443, ::ffff:10.0.0.9", 200),
+            ("X-Forwarded-For", "192.0.2.1", 403), ("X-Forwarded-For", "fd07::1", 403),
+            ("X-Forwarded-For", "10.1.1.1, 192.0.2.1", 403),
+            ("X-Forwarded-For", "192.0.2.1, 10.1.1.1", 403),
+            ("X-Forwarded-For", "unknown", 403), ("X-Forwarded-For", "10.1.1.999", 403),
+            ("X-Forwarded-For", "a01:101::", 403), ("X-Forwarded-For", m.ip, 403),
+            ("X-Real-IP", "10.1.1.1", 200), ("X-Real-IP", "192.0.2.1", 403),
+            ("Forwarded", 'for=10.1.1.1;by=192.0.2.1, For="[FD08::1]:80"', 200),
+            ("Forwarded", "for=10.1.1.1, proto=https;FOR=192.0.2.1", 403)):
+        for body in None, b"x":
+            equal((name, value, get(m, "http://office.test", {name: value}, body).status),
+                  (name, value, status))
+    equal(raw(m, b"GET / HTTP/1.1\r\nHost: office.test\r\nX-Forwarded-For: 10.1.1.1"
+                 b"\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n")[0], 403)
+    equal(get(m, "http://other.test", {"X-Forwarded-For": "192.0.2.1"}).status, 403)
+    equal(get(m, "http://open.test", {"X-Forwarded-For": "192.0.2.1"}).status, 200)
+
+
+def check_shared_caches(m):
+    def directives(host, path):
+        headers = get(m, f"http://{host}.test/{path}").headers
+        return ({x.strip() for line in headers.get_all("Cache-Control", [])
+                 for x in line.split(",")}, headers["CDN-Cache-Control"])
+    equal(directives("open", "cacheable"),
+          ({"Public", "max-age=60", "s-maxage=600"}, "max-age=600"))
+    equal(directives("office", "cacheable"), ({"private", "max-age=60"}, None))
+    equal(directives("office", ""), ({"private"}, None))
+
+
+@long
+def test_an_allow_list_holds_behind_a_balancer_or_a_cache():
+    for newer in False, True:
+        with Cluster(1) as c:
+            m = prepare(c, newer)
+            app(m, "web", "open.test:8000,tls=off", "other.test:8000,tls=off,allow=192.0.2.1",
+                "office.test:8000,tls=off,allow=10.0.0.0/8,allow=fd08::/64")
+            wait_status(m, "http://office.test")
+            check_untrusted_balancer(m)
+            check_shared_caches(m)
+            m.swarm("route", "maintenance", "on", "--allow", CLIENT, "open.test")
+            wait_status(m, "http://open.test", 503, {"X-Forwarded-For": "192.0.2.1"})
+            equal(get(m, "http://open.test").status, 200)
 
 
 def check_passwords(m):
