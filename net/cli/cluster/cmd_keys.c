@@ -181,7 +181,8 @@ static const struct flag join_token_flags[] = {
 	     "With --cloud-init: base URL from which hosts download the files "
 	     "of --package"),
 	TYPED("uses", 0, FLAG_U64, "uint32",
-	      "Create an additional token that can be used this many times",
+	      "Create an additional token that can be used this many times "
+	      "(with --cloud-init, default 1)",
 	      u32_check),
 	FLAG("quiet", 'q', FLAG_BOOL, "Print only the token"),
 	FLAG("rotate", 0, FLAG_BOOL,

@@ -10,7 +10,9 @@
 #include "net/cli/machine/root_shell.h"
 #include "net/cli/tree.h"
 
-/* Providers keep user data, and show it to every process of the host. */
+/* Providers keep user data, and show it to every process of the host, including
+ * containers. */
+#define CLOUD_INIT_USES 1
 #define CLOUD_INIT_LIFETIME_NS (3600 * NS_PER_S)
 
 static int
@@ -46,6 +48,7 @@ create_token(struct cli *cli, const struct parsed *p, char ret[TOKEN_LEN + 1],
 	json_auto_t *swarm = NULL;
 	owned(buf_fini) struct buf answer = { 0 };
 	int64_t lifetime_ns = flag_ns(p, "expires");
+	uint64_t uses = flag_u64(p, "uses");
 	char digest[TOKEN_DIGEST_TEXT + 1];
 	uint8_t secret[TOKEN_SECRET_BYTES];
 	int r = cli_get(cli, "/swarm", &swarm, e);
@@ -59,11 +62,13 @@ create_token(struct cli *cli, const struct parsed *p, char ret[TOKEN_LEN + 1],
 	token_write(digest, secret, ret);
 	if (lifetime_ns == 0 && flag_bool(p, "cloud-init"))
 		lifetime_ns = CLOUD_INIT_LIFETIME_NS;
+	if (uses == 0 && flag_bool(p, "cloud-init"))
+		uses = CLOUD_INIT_USES;
 	body = json_object();
 	tree_set(body, "Token", json_string(ret));
 	tree_set(body, "Role", json_string(p->args.v[0]));
 	tree_set(body, "Lifetime", json_integer(lifetime_ns));
-	tree_set(body, "Uses", json_integer((json_int_t)flag_u64(p, "uses")));
+	tree_set(body, "Uses", json_integer((json_int_t)uses));
 	return cli_ask(cli, "POST", "/swarm/tokens",
 		       cluster_dump(body, &cli->arena), &answer, e);
 }

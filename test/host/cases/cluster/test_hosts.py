@@ -353,7 +353,7 @@ def test_user_data_installs_and_joins_once():
         threading.Thread(target=server.serve_forever, daemon=True).start()
         package = deb(home, version="1+2")
         laptop.type(INIT + "a")
-        laptop.type(f"swarm join-token --cloud-init --uses 1 --package {package} "
+        laptop.type(f"swarm join-token --cloud-init --package {package} "
                     f"--url http://{NET}254 worker >data; chmod +x data")
         check(os.path.getsize(home + "/data") < 16000, "too large for EC2")
         b.sh(f"{home}/data && {home}/data")
