@@ -218,6 +218,11 @@ ca_run(struct model_ca *ca, const struct errand *o, struct errand_result *r)
 	*r = (struct errand_result){ .found = !ca->has_no_address };
 	r->key = r->csr = CA_TEXT(ca, "key%d", ++ca->errands);
 	r->thumbprint = CA_TEXT(ca, "print-%s", r->key);
+	if (o->verb == ERRAND_ROOT) {
+		r->text = CA_TEXT(ca, "root%d", ca->errands);
+		r->key = CA_TEXT(ca, "%s", str_or(o->key, r->key));
+		return;
+	}
 	for (uint32_t i = 0; i < o->hosts.count; i++)
 		*array_push(&r->pairs, ca->a) =
 			ca_pair(ca, o->hosts.v[i], r->key);

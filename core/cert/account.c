@@ -4,7 +4,7 @@
 #include "core/base/str.h"
 #include "core/cert/attempt.h"
 
-void
+struct issuer *
 account_add(struct turn *t, const char *name)
 {
 	const struct errand_result *r = t->at->result;
@@ -13,10 +13,10 @@ account_add(struct turn *t, const char *name)
 	const struct issuer from = { .head.id = id,
 				     .name = name,
 				     .key = r->key,
-				     .root = r->text,
 				     .thumbprint = r->thumbprint };
 
 	model_copy(&issuer_type, &from, object_arena(to), to);
+	return to;
 }
 
 void
@@ -58,7 +58,7 @@ take_account_key(struct turn *t)
 	if (t->account != NULL)
 		attempt_move(t, STAGE_ACCOUNT);
 	else if (!t->adds_account)
-		account_add(t, t->settings.url);
+		(void)account_add(t, t->settings.url);
 	t->adds_account = true;
 }
 

@@ -150,7 +150,7 @@ void exchange_post(struct turn *t, struct errand e);
 bool exchange_take(struct turn *t);
 
 /* account.c: adds an issuer with the key in the attempt's result. */
-void account_add(struct turn *t, const char *name);
+struct issuer *account_add(struct turn *t, const char *name);
 bool account_is_ready(const struct turn *t);
 
 /* own_ca.c: returns whether c's next key pair comes from the cluster's own CA,

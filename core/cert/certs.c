@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/cert/attempt.h"
 #include "core/cert/mounts.h"
+#include "core/cert/own_ca.h"
 #include "core/cert/uses.h"
 #include "core/model/proxy/route.h"
 #include "core/state/tags.h"
@@ -398,8 +399,11 @@ check_settings(const struct state *s, const struct kvs *labels, struct err *e)
 static int
 complete_service(struct control *c, struct service_spec *spec, struct err *e)
 {
-	return cert_mounts_complete(c->env->state, spec, c->env->rand_state,
-				    c->a, e);
+	const struct control_env *env = c->env;
+
+	return cert_mounts_complete(env->state, spec, env->rand_state, c->a, e)
+		       ?: own_ca_check_service(env->state, spec,
+					       env->now.wall_ns, e);
 }
 
 /* A rehearsal's orders would use up the real cluster's rate limits, or change

@@ -9,6 +9,7 @@
 #include "core/base/time_text.h"
 #include "core/cert/attempt.h"
 #include "core/cert/certs.h"
+#include "core/cert/own_ca.h"
 #include "core/cert/settings.h"
 #include "core/cert/uses.h"
 
@@ -208,6 +209,8 @@ apply(struct control *c, const struct cert_create *want, struct site_cert *to,
 	cert_set_source(to, source);
 	to->kept = true;
 	to->is_unused = false;
+	if (source == CERT_INTERNAL)
+		cert_drop_failure(to);
 	if (!is_own)
 		return 0;
 	to->directory = NULL;
@@ -239,6 +242,7 @@ control_cert_add(struct control *c)
 	struct cert_create want;
 	struct site_cert *to;
 	char id[ID_LEN + 1];
+	bool extends_root;
 	struct err e;
 	int r;
 
@@ -259,8 +263,12 @@ control_cert_add(struct control *c)
 		return;
 	}
 	tx_put(&c->ret->tx, to, to->head.version.index);
-	control_propose(c, 201,
-			arena_printf(c->a, "{\"ID\":\"%s\"}\n", to->head.id));
+	extends_root = to->source == CERT_INTERNAL &&
+		       own_ca_excludes(c->env->state, to->name);
+	control_propose(
+		c, 201,
+		arena_printf(c->a, "{\"ID\":\"%s\"%s}\n", to->head.id,
+			     extends_root ? ",\"ExtendsRoot\":true" : ""));
 }
 
 static void

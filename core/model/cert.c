@@ -117,7 +117,9 @@ TYPE(issuer, "Issuer",
 	STRING(thumbprint, "Thumbprint", 5, INTERNAL),
 	STRING(account_url, "Account", 6, OMIT),
 	STRING(email, "Email", 7, OMIT),
-	TIME(paced_until, "PacedUntil", 8, INTERNAL));
+	TIME(paced_until, "PacedUntil", 8, INTERNAL),
+	STRINGS(permitted, "Permitted", 9, OMIT),
+	BOOL(is_provisional, "IsProvisional", 10, INTERNAL));
 #undef THIS
 /* clang-format on */
 
@@ -202,19 +204,64 @@ cert_name_covers(const char *name, const char *host)
 		str_eq(name + 1, domain));
 }
 
+static const char *const local_domains[] = {
+	".localhost", ".test", ".internal", ".local",	  ".localdomain",
+	".lan",	      ".home", ".corp",	    ".home.arpa",
+};
+
 enum cert_source
 cert_source_of(const char *host)
 {
-	static const char *const local[] = {
-		".localhost", ".test",	      ".internal",
-		".local",     ".localdomain", ".lan",
-		".home",      ".corp",	      ".home.arpa",
-	};
 	struct ip ip;
 
-	for (size_t i = 0; i < ARRAY_LEN(local); i++)
-		if (str_ends(host, local[i]))
+	for (size_t i = 0; i < ARRAY_LEN(local_domains); i++)
+		if (str_ends(host, local_domains[i]))
 			return CERT_INTERNAL;
 	return strchr(host, '.') == NULL || ip_parse(host, &ip) ? CERT_INTERNAL
 								: CERT_ACME;
+}
+
+struct strings
+cert_local_names(struct arena *a)
+{
+	static const char *const subnets[] = { "10.0.0.0/8", "100.64.0.0/10",
+					       "127.0.0.0/8", "172.16.0.0/12",
+					       "192.168.0.0/16" };
+	struct strings ret = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(local_domains); i++)
+		*array_push(&ret, a) = arena_printf(a, "*%s", local_domains[i]);
+	for (size_t i = 0; i < ARRAY_LEN(subnets); i++)
+		*array_push(&ret, a) = subnets[i];
+	return ret;
+}
+
+/* A constraint includes the subdomains of its name (RFC 5280, 4.2.1.10). They
+ * are excluded for a host name without a dot, which could be a top-level
+ * domain. */
+static bool
+permits(const char *entry, const char *name)
+{
+	const char *domain = str_starts(entry, "*.") ? entry + 2 : entry;
+	const size_t len = strlen(name), domain_len = strlen(domain);
+	struct ip_net net;
+	struct ip ip;
+
+	if (str_eq(domain, name))
+		return true;
+	if (ip_parse(name, &ip))
+		return ip_net_parse(entry, &net) && ip_net_contains(&net, &ip);
+	return strchr(entry, '.') != NULL && !ip_parse(entry, &ip) &&
+	       len > domain_len && name[len - domain_len - 1] == '.' &&
+	       str_ends(name, domain);
+}
+
+bool
+cert_name_is_permitted(struct strings permitted, const char *name)
+{
+	bool ret = permitted.count == 0;
+
+	for (uint32_t i = 0; i < permitted.count && !ret; i++)
+		ret = permits(permitted.v[i], name);
+	return ret;
 }

@@ -106,6 +106,11 @@ struct issuer {
 	const char *name; /* ISSUER_INTERNAL, or the URL of the directory */
 	const char *key;  /* PEM */
 	const char *root; /* of the own CA; PEM */
+	/* The root's name constraints: host names, "*.DOMAIN" for a whole
+	 * domain, and IPv4 addresses or subnets. Empty: it is older than 0.8.0,
+	 * and has none. */
+	struct strings permitted;
+	bool is_provisional;	 /* the root has signed only interim pairs */
 	const char *thumbprint;	 /* of key; RFC 7638 */
 	const char *account_url; /* empty: the server may not know the key */
 	const char *email;	 /* that the account has */
@@ -141,5 +146,9 @@ bool cert_name_covers(const char *name, const char *host);
 /* Returns CERT_INTERNAL for addresses and for names that exist only in local
  * networks, and otherwise CERT_ACME. */
 enum cert_source cert_source_of(const char *host);
+/* Returns the name constraints that every new root has, in a. */
+struct strings cert_local_names(struct arena *a);
+/* Returns whether these name constraints permit a certificate's name. */
+bool cert_name_is_permitted(struct strings permitted, const char *name);
 
 #endif

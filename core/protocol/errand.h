@@ -13,7 +13,8 @@ extern const struct call_kind errand_call;
 enum errand_verb {
 	/* Returns a new key and its thumbprint; for a name, also a csr. */
 	ERRAND_KEY = 1,
-	/* Returns the key of a new CA with this name, and its root as text. */
+	/* Returns the key of a CA with this name, and as text its root, which
+	 * is constrained to the hosts. The key is new unless one is given. */
 	ERRAND_ROOT,
 	/* Returns a pair for each of the hosts, signed by key and root. */
 	ERRAND_ISSUE,

@@ -46,10 +46,18 @@ errand_root(struct errand_run *x, struct err *e)
 {
 	owned(cert_key_wipe) struct cert_key k = { 0 };
 	owned(buf_fini) struct buf pem = { 0 };
+	const struct errand *o = x->order;
 
-	(void)e;
-	x->result.key = make_key(x->a, &k);
-	cert_make_site_root(&k, x->order->name, clock_wall_ns(), &pem);
+	if (str_empty(o->key)) {
+		x->result.key = make_key(x->a, &k);
+	} else {
+		const int r = cert_key_read(o->key, strlen(o->key), &k, e);
+
+		if (r < 0)
+			return r;
+		x->result.key = o->key;
+	}
+	cert_make_site_root(&k, o->name, o->hosts, clock_wall_ns(), &pem);
 	x->result.text = arena_strdup(x->a, buf_cstr(&pem));
 	return 0;
 }

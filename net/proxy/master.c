@@ -95,7 +95,8 @@ write_nameless(int dir, struct err *e)
 	int r;
 
 	cert_key_make(&key);
-	cert_make_site_root(&key, "swarm proxy", site.now_ns, &root);
+	cert_make_site_root(&key, "swarm proxy", (struct strings){ 0 },
+			    site.now_ns, &root);
 	r = cert_sign_site(&key, buf_cstr(&root), &site, &pem, e);
 	cert_key_write(&key, &der);
 	pem_put("EC PRIVATE KEY", der.p, der.len, &pem);

@@ -7,6 +7,7 @@
 
 #include "core/base/id.h"
 #include "core/base/ip.h"
+#include "core/base/str.h"
 #include "net/tls/cert_impl.h"
 #include "net/tls/pem.h"
 #include "exec/os/random.h"
@@ -26,6 +27,7 @@ struct draft {
 	int64_t not_before, not_after;
 	const struct cert_subject *leaf; /* of a node; or NULL */
 	const char *host;		 /* of a web server; a CA has neither */
+	struct strings permitted;	 /* of a CA; empty: all names */
 };
 
 static struct bytes
@@ -134,6 +136,74 @@ put_host(struct buf *out, const char *host)
 }
 
 static void
+put_subtree(struct buf *out, int tag, const void *name, size_t len)
+{
+	const size_t seq = der_open(out, DER_SEQ);
+
+	der_put(out, tag, name, len);
+	der_close(out, seq);
+}
+
+/* Returns false unless the entry is an IPv4 address or subnet. */
+static bool
+put_subnet(struct buf *out, const char *entry)
+{
+	struct ip_net net = { .bits = 128 };
+	uint8_t address_and_mask[8];
+	uint32_t mask;
+
+	if ((!ip_parse(entry, &net.ip) && !ip_net_parse(entry, &net)) ||
+	    !ip_is_v4(&net.ip))
+		return false;
+	mask = (uint32_t)(UINT64_MAX << (128 - net.bits));
+	memcpy(address_and_mask, net.ip.b + 12, 4);
+	for (int i = 0; i < 4; i++)
+		address_and_mask[4 + i] = (uint8_t)(mask >> (24 - 8 * i));
+	put_subtree(out, DER_NAME_IP, address_and_mask,
+		    sizeof(address_and_mask));
+	return true;
+}
+
+/* A permitted host name without a dot must not permit a top-level domain. */
+static void
+put_exclusion(struct buf *out, struct strings permitted, const char *entry)
+{
+	owned(buf_fini) struct buf below = { 0 };
+
+	if (strchr(entry, '.') != NULL)
+		return;
+	buf_printf(&below, ".%s", entry);
+	for (uint32_t i = 0; i < permitted.count; i++)
+		if (str_ends(permitted.v[i], buf_cstr(&below)))
+			return;
+	put_subtree(out, DER_NAME_DNS, below.p, below.len);
+}
+
+/* RFC 5280, 4.2.1.10. */
+static void
+put_name_constraints(struct buf *out, struct strings permitted)
+{
+	struct extension x = open_extension(out, DER_NAME_CONSTRAINTS, true);
+	const size_t seq = der_open(out, DER_SEQ);
+	const size_t list = der_open(out, DER_CONTEXT_IN);
+	owned(buf_fini) struct buf excluded = { 0 };
+
+	for (uint32_t i = 0; i < permitted.count; i++) {
+		const char *entry = permitted.v[i];
+		const char *name = str_starts(entry, "*.") ? entry + 2 : entry;
+
+		if (!put_subnet(out, entry))
+			put_subtree(out, DER_NAME_DNS, name, strlen(name));
+		put_exclusion(&excluded, permitted, entry);
+	}
+	der_close(out, list);
+	if (excluded.len > 0)
+		der_put(out, DER_CONTEXT_IN + 1, excluded.p, excluded.len);
+	der_close(out, seq);
+	close_extension(out, x);
+}
+
+static void
 put_key_ids(struct buf *out, const struct draft *d)
 {
 	struct extension x = open_extension(out, DER_ID("\x55\x1d\x0e"), false);
@@ -158,8 +228,11 @@ put_extensions(struct buf *out, const struct draft *d)
 	put_basic(out, ca);
 	put_key_usage(out,
 		      ca ? DER_USE_CERT_SIGN | DER_USE_CRL_SIGN : DER_USE_SIGN);
-	if (!ca)
+	/* Name constraints would not keep a root from signing mail or code. */
+	if (!ca || d->permitted.count > 0)
 		put_extended_usage(out);
+	if (d->permitted.count > 0)
+		put_name_constraints(out, d->permitted);
 	if (d->leaf != NULL)
 		put_dns_names(out, d->leaf);
 	if (d->host != NULL)
@@ -248,18 +321,20 @@ key_id_of_ca(const struct der_cert *c, uint8_t ret[br_sha1_SIZE])
 void
 cert_make_root(const struct cert_key *k, int64_t now_ns, struct buf *out)
 {
-	cert_make_site_root(k, CERT_CA_NAME, now_ns, out);
+	cert_make_site_root(k, CERT_CA_NAME, (struct strings){ 0 }, now_ns,
+			    out);
 }
 
 void
-cert_make_site_root(const struct cert_key *k, const char *title, int64_t now_ns,
-		    struct buf *out)
+cert_make_site_root(const struct cert_key *k, const char *title,
+		    struct strings permitted, int64_t now_ns, struct buf *out)
 {
 	uint8_t point[DER_POINT_LEN];
 	struct buf name = { 0 }, key = { 0 };
 	struct draft d = {
 		.not_before = now_ns - BACKDATE_NS,
 		.not_after = now_ns + CERT_ROOT_YEARS * YEAR_NS,
+		.permitted = permitted,
 	};
 	size_t seq = der_open(&name, DER_SEQ);
 
@@ -445,12 +520,14 @@ cert_sign_site(const struct cert_key *ca, const char *ca_pem,
 	size_t seq = der_open(&name, DER_SEQ);
 	uint8_t point[DER_POINT_LEN];
 	struct der_cert signer;
+	struct ip ip;
 	int r = read_signer(ca, ca_pem, &ca_der, &signer, e);
 
 	if (r < 0)
 		return r;
 	der_put_name(&name, DER_O, "swarm");
-	if (strlen(s->host) <= COMMON_NAME_MAX)
+	/* OpenSSL would check an address there against the DNS constraints. */
+	if (strlen(s->host) <= COMMON_NAME_MAX && !ip_parse(s->host, &ip))
 		der_put_name(&name, DER_CN, s->host);
 	der_close(&name, seq);
 	cert_key_point(s->key, point);

@@ -59,9 +59,11 @@ int cert_sign(const struct cert_key *ca, const char *ca_pem, const void *csr,
 int cert_cross_sign(const struct cert_key *ca, const char *ca_pem,
 		    const char *root_pem, struct buf *out, struct err *e);
 
-/* The same three for web servers. host is a DNS name or an address. */
+/* The same three for web servers. host is a DNS name or an address. permitted
+ * has the root's name constraints, as in struct issuer. */
 void cert_make_site_root(const struct cert_key *k, const char *title,
-			 int64_t now_ns, struct buf *out);
+			 struct strings permitted, int64_t now_ns,
+			 struct buf *out);
 void cert_make_site_request(const struct cert_key *k, const char *host,
 			    struct buf *out);
 struct cert_site {

@@ -60,10 +60,18 @@ post_and_wait(struct cli *cli, const struct parsed *p, const char *path,
 	struct waiting w = { { cli, poll_cert, .see = "swarm cert ls" },
 			     .name = p->args.v[0] };
 	owned(buf_fini) struct buf answer = { 0 };
+	json_auto_t *result = NULL;
 	struct err e = { 0 };
 
 	if (cli_ask(cli, "POST", path, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
+	result = json_loadb(buf_cstr(&answer), answer.len, 0, NULL);
+	if (tree_bool(result, "ExtendsRoot"))
+		fputs("The root certificate is extended for this name. Import "
+		      "the output of \"swarm cert root\" again on the "
+		      "computers "
+		      "that use the name.\n",
+		      cli->err);
 	if (!flag_bool(p, "detach") &&
 	    wait_run(&w.wait, WAIT_BY_SIGNAL) != CLI_OK)
 		return CLI_FAILED;

@@ -32,6 +32,33 @@ def test_local_names_get_certificates_of_the_clusters_ca():
             check_in("must be a host name", n.swarm("cert", "add", name, ok=False))
 
 
+def test_the_root_vouches_only_for_the_names_that_a_user_has_added():
+    def is_trusted(name, root):
+        try:
+            verify(n, name, root)
+        except Failed as e:
+            check_in("subtree violation", str(e))
+            return False
+        return True
+
+    route = "service", "create", "-d", "--replicas=0", "--route", \
+        f"{HOST}:80,tls=internal", "swarm/whoami"
+    with Node() as n:
+        n.init()
+        n.swarm("update", "--acme-url", "off", "--proxy-constraint", "node.labels.none==1")
+        for name in "com", "wiki.internal":
+            check("extended" not in n.swarm("cert", "add", name, stderr=True), name)
+        first = n.swarm("cert", "root")
+        check_in(f"swarm cert add --internal '{HOST}'", n.swarm(*route, ok=False))
+        for name in "bank.example.org", "203.0.113.7", "nas", HOST:
+            check_in("extended", n.swarm("cert", "add", "--internal", name, stderr=True))
+            check(not is_trusted(name, first), f"the first root vouches for {name}")
+            check(is_trusted(name, n.swarm("cert", "root")), name)
+        n.swarm(*route)
+        n.swarm("cert", "renew", "wiki.internal")
+        check(is_trusted("wiki.internal", first) and is_trusted("com", first), "an old name")
+
+
 def test_a_users_certificate_is_checked_and_its_key_stays_secret():
     with Node() as n:
         n.init()

@@ -408,6 +408,64 @@ T(a_local_name_can_come_from_an_acme_server)
 	end();
 }
 
+static const struct issuer *
+own_ca(void)
+{
+	return state_named(node_state(hosts[leader()].node), OBJECT_ISSUER,
+			   ISSUER_INTERNAL);
+}
+
+T(only_a_user_extends_a_root_that_has_signed_a_real_certificate)
+{
+	const char *key;
+
+	begin(1);
+	add(HOST);
+	pass(ORDER_MS);
+	OK(own_ca()->is_provisional);
+	OK(!cert_name_is_permitted(own_ca()->permitted, HOST));
+	key = TEXT("%s", own_ca()->key);
+	mount("wiki", "wiki");
+	pass(5000);
+	EQ_STR(cert("wiki")->directory, ISSUER_INTERNAL);
+	OK(!own_ca()->is_provisional);
+	OK(cert_name_is_permitted(own_ca()->permitted, "wiki"));
+
+	mount("local", "a.b.internal");
+	EQ(try_mount("nas", "nas"), 400);
+	OK(says(ask(0, OP_CERT_ADD, NULL, "{\"Name\":\"nas\"}", NULL),
+		"ExtendsRoot"));
+	pass(5000);
+	mount("nas", "nas");
+	EQ_STR(cert("nas")->directory, ISSUER_INTERNAL);
+	OK(cert_name_is_permitted(own_ca()->permitted, "nas"));
+	OK(cert_name_is_permitted(own_ca()->permitted, "wiki"));
+	EQ_STR(own_ca()->key, key);
+	end();
+}
+
+T(name_constraints_permit_whole_labels_and_subnets)
+{
+	static const char *const yes[] = { "localhost",	  "*.a.test",
+					   "10.1.2.3",	  "nas",
+					   "203.0.113.1", "*.example.com" };
+	static const char *const no[] = { "a.nas",	 "*.nas",
+					  "contest",	 "a.203.0.113.1",
+					  "203.0.113.2", "badexample.com",
+					  "a.test.com" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct strings permitted = cert_local_names(&a);
+
+	*array_push(&permitted, &a) = "nas";
+	*array_push(&permitted, &a) = "203.0.113.1";
+	*array_push(&permitted, &a) = "example.com";
+	for (size_t i = 0; i < ARRAY_LEN(yes); i++)
+		OK(cert_name_is_permitted(permitted, yes[i]));
+	for (size_t i = 0; i < ARRAY_LEN(no); i++)
+		OK(!cert_name_is_permitted(permitted, no[i]));
+	OK(cert_name_is_permitted((struct strings){ 0 }, "older.example.org"));
+}
+
 T(test_servers_are_known_without_the_word_staging)
 {
 	OK(cert_is_staging("https://dv.acme-v02.test-api.pki.goog/directory"));
