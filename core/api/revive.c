@@ -7,6 +7,7 @@
 #include "core/manager/feature.h"
 #include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
+#include "core/manager/traffic.h"
 #include "core/model/drill.h"
 #include "core/model/floating.h"
 #include "core/model/lineage.h"
@@ -203,6 +204,7 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	state_each (struct node_object, n, b->state, OBJECT_NODE)
 		put_lost(n, identity, &tx);
 	tx_put(&tx, object_clone(find_put(fresh, OBJECT_NODE)), TX_ABSENT);
+	traffic_protect(b->state, &tx);
 	b->head.index = max_u64(b->head.index + 1, now_s * ENTRIES_PER_S);
 	b->head.term = max_u64(b->head.term + 1, now_s);
 	return state_apply(b->state, &tx, b->head.index, &changes, e);

@@ -10,6 +10,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/feature.h"
+#include "core/manager/traffic.h"
 #include "core/model/naming.h"
 #include "core/protocol/overview.h"
 
@@ -195,6 +196,8 @@ complete_secrets(struct control *c, const struct service_spec *current,
 	struct err e;
 	int r = control_secret_refs(c->env->state, current, spec, &e);
 
+	if (r == 0)
+		r = traffic_check_service(c->env->state, current, spec, &e);
 	feature_each (f, complete_service)
 		if (r == 0)
 			r = (*f)->complete_service(c, spec, &e);

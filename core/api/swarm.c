@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/feature.h"
+#include "core/manager/traffic.h"
 #include "core/manager/validate/external_ca.h"
 #include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
@@ -198,6 +199,18 @@ read_data_port(struct control *c, uint64_t *ret)
 	return true;
 }
 
+/* A user's choice ends the leader's switch. Removing the setting is no choice
+ * of plain text. */
+static void
+update_encryption(const struct state *s, struct cluster *to)
+{
+	if (!encryption_is_set(to) && traffic_of(s) == TRAFFIC_ENCRYPTED)
+		encryption_set(to, "auto");
+	if (!str_eq(kvs_get(&to->spec.labels, LABEL_ENCRYPTION),
+		    kvs_get(&state_cluster(s)->spec.labels, LABEL_ENCRYPTION)))
+		encryption_end_switch(to);
+}
+
 void
 control_swarm_update(struct control *c)
 {
@@ -216,6 +229,7 @@ control_swarm_update(struct control *c)
 	 * to clients and must not contain its key. */
 	spec.ca.signing_ca_cert = spec.ca.signing_ca_key = NULL;
 	model_copy(&cluster_spec_type, &spec, object_arena(to), &to->spec);
+	update_encryption(c->env->state, to);
 	to->data_path_port = port;
 	tx_put(&c->ret->tx, to, from->head.version.index);
 	control_propose(c, 200, "");

@@ -172,21 +172,6 @@ put_warnings(const struct control *c, struct json *w)
 	strings_json(w, &v);
 }
 
-static void
-put_traffic_gaps(const struct state *s, struct json *w)
-{
-	owned(arena_fini) struct arena a = { 0 };
-	const struct traffic_gaps all = traffic_gaps_of(s, &a);
-
-	if (all.count == 0)
-		return;
-	json_put_open(w, "TrafficWarnings", '[');
-	for (uint32_t i = 0; i < all.count; i++)
-		json_str(w, arena_printf(&a, "%s. %s.", all.v[i].text,
-					 all.v[i].remedy));
-	json_close(w, ']');
-}
-
 /* Docker does not have these fields, so they are omitted for a cluster on a
  * private network. */
 static void
@@ -198,7 +183,6 @@ put_traffic(const struct control_env *env, struct json *w)
 		json_put_str(w, "Traffic",
 			     traffic == TRAFFIC_ENCRYPTED ? "encrypted"
 							  : "exposed");
-	put_traffic_gaps(env->state, w);
 	if (env->private_addrs.count == 0)
 		return;
 	json_key(w, "PrivateAddrs");

@@ -201,6 +201,7 @@ ca_put_node(struct tx *tx, const struct ca_newcomer *who)
 	o->status.state = NODE_UNKNOWN;
 	o->status.message = "waiting for the node to report";
 	o->status.addr = arena_strdup(a, who->addr);
+	o->data_addr = arena_strdup(a, who->data_addr);
 	o->cert_expiry = who->cert_expiry;
 	tx_put(tx, o, TX_ABSENT);
 }

@@ -58,6 +58,7 @@ void ca_begin_rotation(struct cluster *c, const struct root_ca *next,
 /* A node that was admitted and has not reported yet. */
 struct ca_newcomer {
 	const char *node_id, *hostname, *addr, *version;
+	const char *data_addr; /* NULL: the same as addr */
 	int role, availability;
 	bool witness;
 	int64_t cert_expiry;

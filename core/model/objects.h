@@ -692,6 +692,9 @@ struct cluster {
 	LIST_OF(struct grant) grants; /* oldest first */
 	LIST_OF(struct system_image) system_images; /* system_image.h */
 	struct former_images former_images;	    /* oldest first */
+	/* The switch from inherited plain text: core/node/encryption.h. */
+	bool encryption_is_on_trial, encryption_was_undone;
+	const char *encryption_obstacle; /* found by the last test; or empty */
 };
 
 /* The reply to an API request that changed something, kept for a while. A

@@ -68,10 +68,9 @@
 	    .accept = backup_check_schedule, .also = OF_SERVICE), \
 	ROW(LABEL_BACKUP_IMAGE, "backup-image", IMAGE, BACKUP_IMAGE_DEFAULT, \
 	    "Image that contains restic, used for backups"), \
-	ROW(LABEL_ENCRYPTION, "encryption", WORD, "off", \
+	ROW(LABEL_ENCRYPTION, "encryption", WORD, "auto", \
 	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
-	    "\"auto\", which encrypts if a node has a public address; init " \
-	    "--install defaults to auto", \
+	    "\"auto\", which encrypts if a node has a public address", \
 	    .words = "on, off or auto"), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
 	    "Disk usage at which a node starts and stops removing unused " \

@@ -8,6 +8,8 @@
 #include "core/base/mem.h"
 #include "core/manager/ca.h"
 #include "core/manager/runs/zones.h"
+#include "core/manager/traffic.h"
+#include "core/node/encryption.h"
 #include "core/node/member/member.h"
 #include "core/node/needs.h"
 #include "core/node/request/request.h"
@@ -244,6 +246,7 @@ change_lost(struct node *n)
 
 	logs_lost(n);
 	doctor_lost(n);
+	encryption_lost(n);
 	while ((p = first_proposal(n)) != NULL) {
 		n->changes.count--;
 		list_remove(&p->link);
@@ -480,6 +483,7 @@ next_change(struct node *n, struct own_change *ret)
 		controllers_tx(n, &ret->tx);
 	if (ret->tx.count == 0)
 		prune_receipts(n, &ret->tx);
+	traffic_protect(n->state, &ret->tx);
 }
 
 void

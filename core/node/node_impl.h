@@ -188,6 +188,7 @@ struct node {
 	struct node_supply supply;
 	struct node_volumes volumes;
 	struct node_network network;
+	struct node_encryption encryption;
 	struct node_network_cache network_cache;
 };
 

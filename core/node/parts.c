@@ -6,6 +6,7 @@
  * earlier one can only be enabled through the disk or the runner, which answer
  * with an event. If a step must run again in between, it has a second row.
  */
+#include "core/node/encryption.h"
 #include "core/node/host_down.h"
 #include "core/node/member/member.h"
 #include "core/node/member/restore.h"
@@ -48,6 +49,7 @@ static const struct part {
 	{ "alive", NULL, alive_step, alive_deadline, alive_fini },
 	{ "clocks", NULL, clocks_step, clocks_deadline, NULL },
 	{ "esp", NULL, esp_step, esp_deadline, esp_fini },
+	{ NULL, NULL, encryption_step, NULL, NULL },
 	{ "dispatch", NULL, dispatch_step, dispatch_deadline, dispatch_fini },
 	{ NULL, NULL, session_report, NULL, NULL },
 	{ NULL, NULL, feed_step, NULL, NULL },

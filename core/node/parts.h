@@ -130,6 +130,19 @@ struct node_network {
 	uint64_t esp_order; /* pending order for IPsec keys; 0: none */
 };
 
+/* The leader's tests of encryption: encryption.c. */
+struct node_encryption {
+	bool is_testing;
+	/* The last result, for joins. It holds for this number of nodes. */
+	char obstacle[ERR_MSG_MAX]; /* "": the test has passed */
+	uint64_t valid_until_ms;
+	size_t node_count;
+	/* The switch from inherited plain text. */
+	bool test_is_for_switch;
+	uint64_t look_ms, retry_ms;
+	unsigned failed_trials;
+};
+
 /* The stored copy of the network view, used if no manager is reachable after a
  * start: network_cache.c. */
 struct node_network_cache {

@@ -76,6 +76,9 @@ run(void *ctx)
 	begin(run);
 	if (nl_open(NETLINK_ROUTE, &run->host, &e) < 0) {
 		doctor_found(run, FINDING_NO_CHECK, "the host", e.msg);
+	} else if (run->order.only_encryption) {
+		doctor_check_paths(run);
+		doctor_check_encryption(run);
 	} else {
 		doctor_check_paths(run); /* first, because the peers send now */
 		doctor_check_ports(run);

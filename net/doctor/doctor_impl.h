@@ -49,6 +49,7 @@ void doctor_check_networks(struct doctor_run *run);
 /* kernel.c: features of the kernel. Leaves the thread in a new network
  * namespace. */
 void doctor_check_kernel(struct doctor_run *run);
+void doctor_check_encryption(struct doctor_run *run);
 void doctor_check_cgroups_writable(struct doctor_run *run);
 /* modprobe.c: returns the file that keeps the module from being loaded, or
  * NULL. root is "" for this host. */

@@ -225,3 +225,12 @@ doctor_check_kernel(struct doctor_run *run)
 	check_ipvs(run);
 	check_esp(run);
 }
+
+void
+doctor_check_encryption(struct doctor_run *run)
+{
+	if (unshare(CLONE_NEWNET) < 0)
+		report_esp(run, "no network namespace for the test");
+	else
+		check_esp(run);
+}

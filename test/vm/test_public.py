@@ -147,7 +147,15 @@ class World(contextlib.ExitStack):
         check(all(tap.count and not tap.missed() for tap in self.taps), "a bad capture")
 
     def setting(self):
-        return self.a.ask("GET", "/swarm").json()["Spec"]["Labels"]["swarm.encryption"]
+        return self.a.ask("GET", "/swarm").json()["Spec"]["Labels"].get("swarm.encryption")
+
+    def inherit_plain_text(self):
+        """Leaves the cluster as an upgrade finds it: public, and without the setting."""
+        self.a.swarm("update", "--encryption", "off")
+        wait_for("the port is closed", lambda: not holders(self.a) and not holders(self.b))
+        swarm = self.a.ask("GET", "/swarm").json()
+        swarm["Spec"]["Labels"]["swarm.encryption"] = ""
+        self.a.ask("POST", f"/swarm/update?version={swarm['Version']['Index']}", swarm["Spec"])
 
 
 def holders(h):
@@ -203,7 +211,7 @@ def a_closed_port_fails_the_host(w):
 
 def plain_text_is_seen(w):
     """Proves that the capture works."""
-    check_in("not encrypted", w.a.swarm("update", "--encryption", "off", stderr=True))
+    w.a.swarm("update", "--encryption", "off")
     wait_for("the port is closed", lambda: not holders(w.a) and not holders(w.b))
     w.check_works("the switch to plain text")
     wait_for("each kind is seen", lambda: set(w.exposed()) == {*KINDS, "port"})
@@ -238,18 +246,35 @@ def the_switch_keeps_tasks_and_connections(w):
     check({t["ID"] for t in w.a.live("shop_web")} == {w.near.id, w.far.id}, "a new task")
 
 
-def a_route_to_a_host_network_is_reported(w):
-    check("unencrypted" not in w.a.swarm("status", ok=None, stderr=True), "a warning")
-    w.a.swarm("service", "create", "-d", "--name", "bare", "--replicas", "0", "--network",
-              "host", "--route", "bare.test:8000", "swarm/whoami")
-    for command in ["status"], ["doctor", "--production"]:
-        check_in("the requests for bare", w.a.swarm(*command, ok=None, stderr=True))
+def the_leader_undoes_a_switch_that_fails(w):
+    block("udp dport 4790 @th,64,32 != 0x08000000")
+    w.inherit_plain_text()
+    wait_for("it is undone", lambda: "turned off again" in w.a.swarm("problems", ok=None))
+    check(w.setting() is None, w.setting())
+    w.check_works("the leader's failed switch")
+
+
+def the_leader_ends_inherited_plain_text(w):
+    block(ONLY_TCP_AND_UDP)
+    w.inherit_plain_text()
+    wait_for("the leader has switched", lambda: w.setting() == "auto" and
+             "encrypt" not in w.a.swarm("problems", ok=None))
+    w.again()
+    w.is_secret("the leader's switch")
+    check({t["ID"] for t in w.a.live("shop_web")} == {w.near.id, w.far.id}, "a new task")
+
+
+def a_route_to_a_host_network_is_refused(w):
+    check_in("unencrypted", w.a.swarm(
+        "service", "create", "-d", "--name", "bare", "--replicas", "0", "--network", "host",
+        "--route", "bare.test:8000", "swarm/whoami", ok=False))
 
 
 SCENARIOS = [the_join_is_encrypted, a_firewall_rejects_decrypted_packets, a_daemon_restarts,
              the_kernel_loses_its_state, keys_rotate, a_closed_port_fails_the_host,
              plain_text_is_seen, a_failing_pair_changes_nothing, a_failed_switch_is_undone,
-             the_switch_keeps_tasks_and_connections, a_route_to_a_host_network_is_reported]
+             the_switch_keeps_tasks_and_connections, the_leader_undoes_a_switch_that_fails,
+             the_leader_ends_inherited_plain_text, a_route_to_a_host_network_is_refused]
 
 
 def test_traffic_between_public_addresses_is_encrypted():

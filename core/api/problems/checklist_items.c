@@ -49,13 +49,6 @@ is_missing_managers(const struct audit *au, struct unmet_item *ret)
 bool
 is_missing_encryption(const struct audit *au, struct unmet_item *ret)
 {
-	const struct traffic_gaps gaps = traffic_gaps_of(au->env->state, au->a);
-
-	if (gaps.count > 0) {
-		ret->text = gaps.v[0].text;
-		ret->remedy = gaps.v[0].remedy;
-		return true;
-	}
 	ret->text = ENCRYPTION_EXPOSED_TEXT;
 	ret->remedy = ENCRYPTION_REMEDY;
 	return traffic_of(au->env->state) == TRAFFIC_EXPOSED;

@@ -97,6 +97,9 @@ const char *problem_moves_to_standbys(const struct search *s,
 				      const struct node_object *home);
 /* folders.c: a part of find_standby_missing() */
 find_fn find_folder_without_standby;
+/* traffic.c */
+find_fn find_traffic_unencrypted, find_encryption_failed,
+	find_route_unencrypted;
 /* updates.c */
 find_fn find_update_paused, find_update_rolled_back;
 

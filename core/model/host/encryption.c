@@ -15,6 +15,34 @@ encryption_of(const struct cluster *c)
 }
 
 bool
+encryption_is_set(const struct cluster *c)
+{
+	return !str_empty(kvs_get(&c->spec.labels, LABEL_ENCRYPTION));
+}
+
+void
+encryption_set(struct cluster *c, const char *word)
+{
+	struct arena *a = object_arena(c);
+	const struct kvs old = c->spec.labels;
+	struct kvs rest = { 0 };
+
+	for (uint32_t i = 0; i < old.count; i++)
+		if (!str_eq(old.v[i].key, LABEL_ENCRYPTION))
+			*array_push(&rest, a) = old.v[i];
+	c->spec.labels = word != NULL
+				 ? kvs_with(&rest, a, LABEL_ENCRYPTION, word)
+				 : rest;
+}
+
+void
+encryption_end_switch(struct cluster *c)
+{
+	c->encryption_is_on_trial = c->encryption_was_undone = false;
+	c->encryption_obstacle = NULL;
+}
+
+bool
 encryption_applies(enum encryption setting, size_t node_count,
 		   bool has_public_node)
 {

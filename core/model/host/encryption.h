@@ -28,10 +28,18 @@ enum encryption {
 #define ENCRYPTION_EXPOSED_TEXT                                                \
 	"traffic between the hosts' public addresses is not encrypted, "       \
 	"including database queries and visitors' requests"
-#define ENCRYPTION_REMEDY "swarm update --encryption on"
+#define ENCRYPTION_REMEDY "swarm update --encryption auto"
+#define ENCRYPTION_OPT_OUT "swarm update --encryption off"
 
-/* c may be NULL. */
+/* Returns the setting that the nodes apply. Without the label it is OFF: the
+ * leader stores the default, "auto", with the change that first needs it
+ * (core/manager/traffic.h). c may be NULL. */
 enum encryption encryption_of(const struct cluster *c);
+bool encryption_is_set(const struct cluster *c);
+/* Sets the label of c, which must be uncommitted. NULL removes it. */
+void encryption_set(struct cluster *c, const char *word);
+/* Clears the progress of the switch from inherited plain text, likewise. */
+void encryption_end_switch(struct cluster *c);
 /* Returns whether the setting encrypts a network on this many nodes. */
 bool encryption_applies(enum encryption setting, size_t node_count,
 			bool has_public_node);

@@ -91,7 +91,9 @@ LOCAL_TYPE(enroll_body, "Enroll",
 	STRING(hostname, "Hostname", 4, 0),
 	STRING(key, "Key", 5, 0),
 	STRING(version, "Version", 6, 0),
-	BOOL(witness, "Witness", 50, 0));
+	BOOL(witness, "Witness", 50, 0),
+	STRING(data_addr, "DataAddr", 160, OMIT),
+	BOOL(can_encrypt, "CanEncrypt", 161, OMIT));
 #undef THIS
 
 #define THIS struct peer_addr
@@ -353,7 +355,8 @@ TYPE(doctor_check_body, "Examine",
 	STRING(data_addr, "DataAddr", 3, 0),
 	U64(data_path_port, "DataPathPort", 4, 0),
 	LIST(peers, "Peers", 5, 0, doctor_check_peer),
-	BOOL(is_encrypted, "IsEncrypted", 160, OMIT));
+	BOOL(is_encrypted, "IsEncrypted", 160, OMIT),
+	BOOL(only_encryption, "OnlyEncryption", 161, OMIT));
 #undef THIS
 
 #define THIS struct peer_finding

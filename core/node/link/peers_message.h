@@ -120,6 +120,11 @@ struct enroll_body {
 	const char *key;
 	const char *version; /* ENROLL: as in raft_join_body */
 	bool witness;
+	/* ENROLL: the VXLAN address; empty: the one that the manager sees. */
+	const char *data_addr;
+	/* ENROLL: the host has passed the test that DONE asks for with
+	 * -ENOKEY. */
+	bool can_encrypt;
 };
 struct enrolled_body {
 	const char *node_id, *cluster_id;
@@ -331,7 +336,8 @@ struct doctor_check_body {
 	const char *data_addr;
 	uint64_t data_path_port;
 	LIST_OF(struct doctor_check_peer) peers;
-	bool is_encrypted; /* send the probes through the cluster's IPsec */
+	bool is_encrypted;    /* send the probes through the cluster's IPsec */
+	bool only_encryption; /* check only the paths and the kernel's ESP */
 };
 
 struct peer_finding { /* only for peers with a problem */

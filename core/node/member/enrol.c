@@ -8,14 +8,17 @@
 #include <string.h>
 
 #include "core/api/receipt.h"
+#include "core/base/ip.h"
 #include "core/base/mem.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/type.h"
 #include "core/manager/ca.h"
 #include "core/manager/grants.h"
+#include "core/manager/traffic.h"
 #include "core/manager/upgrade.h"
 #include "core/model/reason/reason.h"
+#include "core/node/encryption.h"
 #include "core/node/member/member.h"
 
 #define ENROLMENTS_MAX 256 /* enrolments to be signed or stored */
@@ -42,7 +45,7 @@ struct enrolment {
 	/* New node: for the receipt, whose body is node_id. */
 	struct request asked;
 	char node_id[ID_LEN + 1];
-	const char *hostname, *version;
+	const char *hostname, *version, *data_addr;
 	const char *grant; /* the hash of its limited token, or NULL */
 	int role, availability;
 	bool witness;
@@ -154,6 +157,7 @@ put_new(const struct enrolment *x, struct tx *tx)
 					       .hostname = x->hostname,
 					       .version = x->version,
 					       .addr = x->from.ip,
+					       .data_addr = x->data_addr,
 					       .role = x->role,
 					       .availability = x->availability,
 					       .witness = x->witness,
@@ -180,6 +184,7 @@ store(struct node *n, struct enrolment *x)
 		(void)err_set(
 			&e, -EAGAIN,
 			"the node was changed or removed in the meantime");
+	traffic_protect(n->state, &tx);
 	if (tx.count == 0 || change_propose(n, &tx, p, &e) < 0) {
 		proposal_free(n, p);
 		refuse(n, x, -EAGAIN, e.msg);
@@ -309,14 +314,32 @@ keep_word(struct arena *a, const char *s)
 	return strlen(str_or(s, "")) <= WORD_MAX ? arena_strdup(a, s) : NULL;
 }
 
+/* Returns NULL unless the joining host has named a valid address. */
+static const char *
+data_addr_of(const struct enroll_body *b)
+{
+	struct ip ip;
+
+	return ip_parse(str_or(b->data_addr, ""), &ip) ? b->data_addr : NULL;
+}
+
 static void
 enrol_new(struct node *n, const struct sender *from, const struct message *m,
 	  const struct request *asked, int role)
 {
 	const struct enroll_body *b = m->enroll;
-	struct enrolment *x = enrolment_new(n, from, m->call);
 	const struct grant *g = grants_find(state_cluster(n->state), b->token);
+	struct enrolment *x;
+	struct err e;
+	const int r =
+		encryption_admit(n, b, str_or(data_addr_of(b), from->ip), &e);
 
+	if (r < 0) {
+		rpc_done(n, from, m->call, r, e.msg);
+		return;
+	}
+	x = enrolment_new(n, from, m->call);
+	x->data_addr = arena_strdup(&x->arena, data_addr_of(b));
 	x->is_new = true;
 	x->grant = g != NULL ? arena_strdup(&x->arena, g->hash) : NULL;
 	request_copy(asked, &x->arena, &x->asked);

@@ -13,11 +13,14 @@
 #include "core/base/check.h"
 #include "core/base/json.h"
 #include "core/base/mem.h"
+#include "core/base/rand.h"
 #include "core/base/str.h"
+#include "core/model/host/encryption.h"
 #include "core/model/reason/reason.h"
 #include "core/model/token.h"
 #include "core/node/member/identity_addr.h"
 #include "core/node/member/member.h"
+#include "core/node/request/doctor.h"
 #include "core/node/request/request.h"
 
 #define JOIN_MS 20000	/* to be enrolled, as in Docker */
@@ -48,6 +51,9 @@ struct join {
 	struct join_params params;
 	char digest[TOKEN_DIGEST_TEXT + 1];
 	struct addr addr;
+	char data_path[IP_TEXT_MAX]; /* from --data-path-addr; or "" */
+	uint64_t test; /* the number of the test of encryption; 0: none runs */
+	bool can_encrypt;
 	enum join_step step;
 	uint64_t until_ms;
 	/* When to ask the next manager; UINT64_MAX: one is being asked. */
@@ -209,6 +215,72 @@ refused(struct node *n, const char *why)
 	make_credentials(n);
 }
 
+/* Returns NULL if the other nodes use the address that they see. */
+static const char *
+named_data_addr(const struct join *j)
+{
+	if (j->data_path[0] != '\0')
+		return j->data_path;
+	return j->addr.announced[0] != ':' ? j->addr.host : NULL;
+}
+
+static void
+fail_to_encrypt(struct node *n, const char *why, const char *fix)
+{
+	fail(n, 500,
+	     arena_printf(&n->step.arena,
+			  "the cluster must encrypt its traffic, and this host "
+			  "cannot, because %s: %s. To send all traffic between "
+			  "hosts unencrypted instead, run \"" ENCRYPTION_OPT_OUT
+			  "\" on a manager",
+			  why, fix));
+}
+
+/* The test loads kernel modules, so it runs only if the leader asks for it. */
+static void
+test_encryption(struct node *n)
+{
+	struct join *j = n->entry.join;
+
+	if (addr_is_foreign(str_or(named_data_addr(j), n->reach.seen_ip),
+			    &n->host.addrs)) {
+		fail_to_encrypt(n, "it is behind NAT",
+				"connect the hosts through a tunnel such as "
+				"WireGuard");
+		return;
+	}
+	j->patient = true;
+	next(n, "this host's test of encryption did not finish");
+	j->again_ms = UINT64_MAX;
+	j->test = rand_next(&n->rand_state) | 1;
+	doctor_check_alone(
+		n, &(struct doctor_check_body){ .number = j->test,
+						.only_encryption = true });
+}
+
+void
+join_on_findings(struct node *n, const struct findings_body *f)
+{
+	struct join *j = n->entry.join;
+	bool is_busy = false;
+
+	if (j == NULL || j->test != f->number)
+		return;
+	for (uint32_t i = 0; i < f->findings.count; i++) {
+		if (f->findings.v[i].kind == FINDING_NO_ESP) {
+			fail_to_encrypt(n,
+					"its kernel has no IPsec (the modules "
+					"xfrm_user and esp4)",
+					"see \"swarm doctor --encryption\"");
+			return;
+		}
+		is_busy |= f->findings.v[i].kind == FINDING_BUSY;
+	}
+	j->test = 0;
+	j->can_encrypt = !is_busy;
+	j->again_ms = n->now.mono_ms + (is_busy ? PAUSE_MS : 0);
+}
+
 static void
 on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 {
@@ -220,6 +292,9 @@ on_answer(struct node *n, void *ctx, const struct message *m, const char *why)
 			become(n, m->enrolled);
 		else
 			fail(n, 500, "the manager's response is incomplete");
+	} else if (m != NULL && m->kind == MESSAGE_DONE &&
+		   m->done->code == -ENOKEY && !j->can_encrypt) {
+		test_encryption(n);
 	} else if (m != NULL && m->kind == MESSAGE_DONE &&
 		   m->done->code != -EAGAIN) {
 		refused(n, str_or(why, "the manager refused the request"));
@@ -253,6 +328,8 @@ join_link_up(struct node *n, struct peer_link *l)
 		.hostname = n->host.description.hostname,
 		.key = n->entry.credentials->once,
 		.version = n->host.version,
+		.data_addr = named_data_addr(j),
+		.can_encrypt = j->can_encrypt,
 	};
 	j->call = rpc_call(n, &(struct route){ .link = l->id }, &m, ANSWER_MS,
 			   on_answer, j);
@@ -326,7 +403,7 @@ make_credentials(struct node *n)
 static int
 check_params(const struct node *n, struct join *j, struct err *e)
 {
-	char addr[LINK_ADDR_MAX], data_path[IP_TEXT_MAX];
+	char addr[LINK_ADDR_MAX];
 	int r;
 
 	if (j->params.rejoin)
@@ -337,7 +414,7 @@ check_params(const struct node *n, struct join *j, struct err *e)
 			&n->host.addrs, n->host.default_addr, &j->addr, e);
 	if (r == 0)
 		r = addr_data_path(j->params.data_path_addr, &n->host.addrs,
-				   data_path, e);
+				   j->data_path, e);
 	for (uint32_t i = 0; r == 0 && i < j->params.remote_addrs.count; i++)
 		r = addr_with_port(j->params.remote_addrs.v[i], MANAGER_PORT,
 				   addr, e);

@@ -68,6 +68,8 @@ void join_gone(struct node *n, uint64_t request_id);
 void join_waits(struct node *n); /* the disk is full: answers the client */
 /* The node leaves the cluster that it was joining. */
 void join_left(struct node *n);
+/* Receives the findings of a check that no client has asked for. */
+void join_on_findings(struct node *n, const struct findings_body *f);
 void join_tick(struct node *n);
 uint64_t join_deadline(const struct node *n);
 void join_fini(struct node *n);

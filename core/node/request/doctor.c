@@ -13,6 +13,8 @@
 #include "core/manager/homes/homes.h"
 #include "core/manager/traffic.h"
 #include "core/model/host/encryption.h"
+#include "core/node/encryption.h"
+#include "core/node/member/member.h"
 #include "core/node/request/request.h"
 #include "core/protocol/volume/write_tracking.h"
 
@@ -44,6 +46,7 @@ struct doctor {
 	uint64_t number;
 	uint64_t until_ms; /* 0: it waits for its turn */
 	bool alone;
+	bool is_own;   /* for doctor_test_encryption(); it has no client */
 	bool one_node; /* the user named it */
 	bool has_checklist;
 	bool needs_encryption, is_encrypted; /* see struct doctor_view */
@@ -272,6 +275,14 @@ finish(struct node *n, struct doctor *d)
 
 	for (size_t i = 0; i < d->count; i++)
 		view_part(&d->parts[i], &nodes[i]);
+	if (d->is_own) {
+		const char *obstacle =
+			doctor_encryption_obstacle(&v, &n->step.arena);
+
+		doctor_free(d);
+		encryption_on_test(n, obstacle);
+		return;
+	}
 	if (!d->alone)
 		view_networks(n, &v);
 	if (!d->alone && n->controllers != NULL) {
@@ -291,6 +302,8 @@ send_progress(struct node *n, const struct doctor *d, const struct part *p)
 	struct buf line = { 0 };
 	struct json w = { .out = &line };
 
+	if (d->is_own)
+		return;
 	json_open(&w, '{');
 	json_put_open(&w, "Progress", '{');
 	json_put_str(&w, "Hostname", p != NULL ? p->hostname : "");
@@ -353,6 +366,8 @@ doctor_alone_done(struct node *n, const struct findings_body *f)
 
 	if (d != NULL)
 		take_findings(n, d, &d->parts[0], f);
+	else
+		join_on_findings(n, f);
 }
 
 /* ---- all nodes ---------------------------------------------------------- */
@@ -414,6 +429,7 @@ ask(struct node *n, struct doctor *d, struct part *p)
 		.data_addr = p->data_addr,
 		.data_path_port = port_if(n, d->tries_port),
 		.is_encrypted = d->is_encrypted,
+		.only_encryption = d->is_own,
 		.peers = { v, 0 },
 	};
 	struct route route;
@@ -509,6 +525,26 @@ ask_all(struct node *n, const struct request *r)
 }
 
 void
+doctor_test_encryption(struct node *n)
+{
+	struct doctor *d = doctor_new(n, 0, state_count(n->state, OBJECT_NODE));
+
+	d->is_own = d->needs_encryption = true;
+	choose_probes(n, d);
+	state_each (struct node_object, o, n->state, OBJECT_NODE)
+		if (o->status.state == NODE_READY)
+			add_part(n, d, o);
+	for (size_t i = 0; i < d->count; i++) {
+		d->parts[i].shown = true;
+		d->of += d->parts[i].down == NULL;
+	}
+	if (d->of == 0)
+		finish(n, d);
+	else
+		start_next(n);
+}
+
+void
 doctor_ask(struct node *n, const struct request *r)
 {
 	bool alone = n->controllers == NULL;
@@ -566,7 +602,7 @@ doctor_gone(struct node *n, uint64_t request_id)
 	list_each_safe (it, tmp, &n->doctor.runs) {
 		struct doctor *d = container_of(it, struct doctor, link);
 
-		if (d->request_id == request_id)
+		if (!d->is_own && d->request_id == request_id)
 			doctor_free(d);
 	}
 }
@@ -578,7 +614,8 @@ doctor_lost(struct node *n)
 	list_each_safe (it, tmp, &n->doctor.runs) {
 		struct doctor *d = container_of(it, struct doctor, link);
 
-		effect_stream_end(n, d->request_id);
+		if (!d->is_own)
+			effect_stream_end(n, d->request_id);
 		doctor_free(d);
 	}
 }

@@ -48,6 +48,9 @@ struct request;
 
 /* Starts an examination. The request is answered as a stream. */
 void doctor_ask(struct node *n, const struct request *r);
+/* Tests whether the nodes that are up can encrypt their traffic, or whether it
+ * passes if they do. Calls encryption_on_test(), possibly immediately. */
+void doctor_test_encryption(struct node *n);
 void doctor_on_findings(struct node *n, const struct sender *from,
 			const struct message *m);
 /* Receives the findings started by doctor_check_alone(). */
@@ -98,6 +101,10 @@ struct doctor_view {
 };
 /* Writes all lines except progress, with the summary last. */
 void doctor_print(const struct doctor_view *v, struct buf *out);
+/* Returns the first problem that would stop encrypted traffic, in a, or NULL.
+ */
+const char *doctor_encryption_obstacle(const struct doctor_view *v,
+				       struct arena *a);
 
 /* ---- doctor_check.c: checks this node ----------------------------------- */
 

@@ -2,6 +2,7 @@
  * host and the paths to peers, while gossip pings each peer. See doctor.h. */
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/node/member/identity_addr.h"
 #include "core/node/request/doctor.h"
 #include "core/node/node_impl.h"
 
@@ -144,6 +145,19 @@ put_session(struct node *n, struct findings_body *f)
 				str_or(why, "the leader is not responding") });
 }
 
+/* The driver finds NAT by its route to a peer, which a single node lacks. */
+static void
+put_nat(struct node *n, const struct doctor_check *x, struct findings_body *f)
+{
+	if (x->body.only_encryption && x->body.peers.count == 0 &&
+	    addr_is_foreign(str_or(x->body.data_addr, ""), &n->host.addrs))
+		put_first(n, f,
+			  (struct finding){ FINDING_BEHIND_NAT,
+					    x->body.data_addr,
+					    str_or(n->host.default_addr,
+						   "another address") });
+}
+
 static void
 forget(struct node *n)
 {
@@ -166,6 +180,7 @@ report(struct node *n, const struct doctor_check *x)
 	put_silent(n, x, &f);
 	put_disk(n, &f);
 	put_session(n, &f);
+	put_nat(n, x, &f);
 	if (x->alone)
 		doctor_alone_done(n, &f);
 	else

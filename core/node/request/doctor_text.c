@@ -23,9 +23,23 @@ struct tell {
 	struct strings peers;
 	uint64_t finding; /* enum finding_kind; or 0 */
 	bool prevents_encryption, is_tolerable;
+	struct buf *obstacle; /* see doctor_encryption_obstacle(); or NULL */
 };
 
 /* ---- output lines ------------------------------------------------------- */
+
+/* An untested node counts as an obstacle. */
+static bool
+stops_encryption(const struct tell *t, const char *check)
+{
+	static const char *const checks[] = { "nodes", "vxlan", "mtu",
+					      "offload" };
+	bool ret = t->prevents_encryption;
+
+	for (size_t i = 0; i < ARRAY_LEN(checks); i++)
+		ret |= str_eq(check, checks[i]);
+	return ret && !t->is_tolerable;
+}
 
 static void
 put_line(struct tell *t, enum doctor_level level, const char *check,
@@ -36,6 +50,9 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 					      [DOCTOR_PROBLEM] = "problem" };
 	struct json w = { .out = t->out };
 
+	if (t->obstacle != NULL && t->obstacle->len == 0 &&
+	    level == DOCTOR_PROBLEM && stops_encryption(t, check))
+		buf_puts(t->obstacle, said[0]);
 	json_open(&w, '{');
 	json_put_str(&w, "Level", levels[level]);
 	json_put_str(&w, "Check", check);
@@ -717,4 +734,20 @@ doctor_print(const struct doctor_view *v, struct buf *out)
 		report_unmet(&t, v->unmet_items);
 	report_problems(&t);
 	put_summary(&t);
+}
+
+const char *
+doctor_encryption_obstacle(const struct doctor_view *v, struct arena *a)
+{
+	owned(buf_fini) struct buf lines = { 0 }, obstacle = { 0 };
+	struct tell t = { .v = v, .out = &lines, .obstacle = &obstacle };
+
+	report_hosts(&t);
+	if (obstacle.len > 0)
+		return arena_strdup(a, buf_cstr(&obstacle));
+	report_pairs(&t);
+	if (obstacle.len == 0)
+		return NULL;
+	return arena_printf(a, "%s (UDP port %llu)", buf_cstr(&obstacle),
+			    (unsigned long long)v->data_path_port);
 }

@@ -63,7 +63,7 @@ encryption_check_hosts(struct cli *cli, const struct parsed *p)
 }
 
 static int
-restore(struct cli *cli, const char *earlier, struct err *e)
+set_to(struct cli *cli, const char *word, struct err *e)
 {
 	json_auto_t *swarm = NULL;
 	const int r = cli_get(cli, "/swarm", &swarm, e);
@@ -71,8 +71,18 @@ restore(struct cli *cli, const char *earlier, struct err *e)
 	if (r < 0)
 		return r;
 	json_object_set_new(tree_get(swarm, "Spec.Labels"), LABEL_ENCRYPTION,
-			    json_string(earlier));
+			    json_string(word));
 	return cluster_update(cli, swarm, NULL, e);
+}
+
+/* The leader keeps encrypted traffic encrypted if the setting is just removed.
+ */
+static int
+restore(struct cli *cli, const char *earlier, struct err *e)
+{
+	const int r = set_to(cli, str_or(earlier, "off"), e);
+
+	return r == 0 && str_empty(earlier) ? set_to(cli, "", e) : r;
 }
 
 int
@@ -80,8 +90,6 @@ encryption_confirm(struct cli *cli, const struct parsed *p, const char *earlier)
 {
 	struct err e;
 
-	if (flag_given(p, "encryption"))
-		pairs_warn_if_exposed(cli);
 	if (!turns_on(p) || !str_eq(pairs_traffic(cli), "encrypted"))
 		return CLI_OK;
 	if (pairs_pass(cli, PAIRS_AS_THEY_ARE)) {

@@ -235,25 +235,3 @@ pairs_traffic(struct cli *cli)
 	(void)cli_get(cli, "/info", &info, &ignored); /* or it is unknown */
 	return cli_clean(&cli->arena, tree_str(info, "Swarm.Traffic"));
 }
-
-void
-pairs_warn_if_exposed(struct cli *cli)
-{
-	json_auto_t *info = NULL;
-	const json_t *warnings;
-	struct err ignored;
-
-	(void)cli_get(cli, "/info", &info, &ignored); /* or it is unknown */
-	warnings = tree_get(info, "Swarm.TrafficWarnings");
-	(void)fflush(cli->out);
-	if (str_eq(tree_str(info, "Swarm.Traffic"), "exposed"))
-		fputs("warning: " ENCRYPTION_EXPOSED_TEXT
-		      ". To encrypt it, run: " ENCRYPTION_REMEDY "\n",
-		      cli->err);
-	for (size_t i = 0; i < json_array_size(warnings); i++)
-		cli_put(cli->err,
-			arena_printf(&cli->arena, "warning: %s\n",
-				     str_or(json_string_value(json_array_get(
-						    warnings, i)),
-					    "")));
-}

@@ -29,8 +29,5 @@ void pairs_print_rules(struct cli *cli, const struct strings *others);
 
 /* Returns "encrypted", "exposed" or "" for the traffic between the nodes. */
 const char *pairs_traffic(struct cli *cli);
-/* Prints a warning if that is exposed, and one for each gap in the encryption.
- */
-void pairs_warn_if_exposed(struct cli *cli);
 
 #endif

@@ -300,7 +300,7 @@ ask_cluster(struct cli *cli, struct plan *plan, struct err *e)
 	plan->manager_addr = cli_clean(a, tree_str(self, "ManagerStatus.Addr"));
 	plan->data_port = (uint64_t)tree_i64(swarm, "DataPathPort");
 	plan->version = cli_clean(a, tree_str(self, VERSION));
-	return network_plan_read(cli, swarm, self, &plan->network, e);
+	return network_plan_read(cli, self, &plan->network, e);
 }
 
 static int

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "core/base/str.h"
-#include "core/model/host/encryption.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/machine/contexts.h"
 #include "net/cli/machine/firewall.h"
@@ -16,8 +15,6 @@ struct first_host {
 	struct payloads payloads;
 	const char *name; /* without user and port */
 	bool is_member;	  /* of a cluster that this computer remembers */
-	bool can_encrypt;
-	const char *why_plain; /* it was tested, and cannot; or NULL */
 };
 
 static int
@@ -33,69 +30,6 @@ check_remembered(struct machine *m, const json_t *info)
 		       "the host already belongs to a cluster: connect to it "
 		       "with \"swarm context create NAME MANAGER\", or run "
 		       "\"swarm leave\" there");
-}
-
-/* A restored cluster keeps its setting. */
-static int
-choose_encryption(struct machine *m, struct first_host *first)
-{
-	const struct parsed *p = first->p;
-	const char *why;
-	int r;
-
-	if (first->is_member || flag_given(p, "restore") ||
-	    (flag_given(p, "encryption") &&
-	     str_eq(flag_str(p, "encryption"), "off")))
-		return 0;
-	r = install_try_encryption(m, flag_str(p, "advertise-addr"), &why);
-	if (r == 0 && why != NULL && flag_given(p, "encryption"))
-		return err_set(
-			&m->e, -ENOTSUP,
-			"the host cannot encrypt its traffic, because %s", why);
-	first->can_encrypt = r == 0 && why == NULL;
-	first->why_plain = why;
-	return r;
-}
-
-/* Returns p with --encryption auto, unless the flag is given. */
-static struct parsed
-with_encryption(const struct parsed *p, struct arena *a)
-{
-	static const char *const word[] = { "auto" };
-	struct parsed ret = *p;
-
-	ret.flags = arena_dup(a, p->flags,
-			      p->command->flag_count * sizeof(*p->flags));
-	for (size_t i = 0; i < p->command->flag_count; i++)
-		if (str_eq(p->command->flags[i].name, "encryption") &&
-		    !p->flags[i].given)
-			ret.flags[i] = (struct flag_value){
-				true, { arena_dup(a, word, sizeof(word)), 1 }
-			};
-	return ret;
-}
-
-static int
-create(struct cli *cli, const struct first_host *first)
-{
-	const struct parsed p = first->can_encrypt
-					? with_encryption(first->p, &cli->arena)
-					: *first->p;
-	const int rc = cluster_create(cli, &p);
-	json_auto_t *info = NULL;
-	struct err ignored;
-
-	if (rc == CLI_OK && first->why_plain != NULL &&
-	    cli_get(cli, "/info", &info, &ignored) == 0 &&
-	    ip_text_is_public(tree_str(info, "Swarm.NodeAddr")))
-		fprintf(cli->err,
-			"warning: %s has a public address and cannot encrypt "
-			"its traffic, because %s. Unless the hosts that you "
-			"add "
-			"share a private network with it, their traffic will "
-			"cross the Internet unencrypted.\n",
-			first->name, first->why_plain);
-	return rc;
 }
 
 static int
@@ -122,8 +56,6 @@ prepare(struct machine *m, void *ctx)
 		r = firewall_open(m, data_port);
 	if (r == 0 && !first->is_member && !flag_bool(first->p, "skip-checks"))
 		r = install_examine(m, NULL, data_port);
-	if (r == 0)
-		r = choose_encryption(m, first);
 	return r < 0 ? r : install_admit_user(m);
 }
 
@@ -207,7 +139,7 @@ cmd_init_install(struct cli *cli, const struct parsed *p)
 		return rc < 0 ? cli_fail_err(cli, &e) : rc;
 	cli->host = ssh_url(host, &cli->arena);
 	if (!first.is_member)
-		rc = create(cli, &first);
+		rc = cluster_create(cli, p);
 	else if (flag_given(p, "restore"))
 		return cli_fail(
 			cli,

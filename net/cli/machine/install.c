@@ -221,48 +221,6 @@ install_examine(struct machine *m, const char *manager_addr, uint64_t data_port)
 	return r;
 }
 
-struct trial {
-	const char *why;
-	bool is_complete;
-};
-
-static int
-on_trial(void *ctx, json_t *line, struct err *e)
-{
-	struct trial *t = ctx;
-
-	(void)e;
-	t->is_complete |= tree_get(line, "Summary") != NULL;
-	if (tree_bool(line, "PreventsEncryption"))
-		t->why = "its kernel has no IPsec (the modules xfrm_user and "
-			 "esp4)";
-	return 0;
-}
-
-int
-install_try_encryption(struct machine *m, const char *advertised,
-		       const char **ret_why)
-{
-	struct trial t = { .is_complete = false };
-	owned(lines_fini) struct lines lines = { .object = on_trial,
-						 .ctx = &t };
-	struct err ignored;
-	int r = root_shell_test(m, "swarm doctor --encryption --format json");
-
-	if (r < 0)
-		return r;
-	(void)lines_add(&lines, buf_cstr(&m->output), m->output.len, &ignored);
-	/* After a failure, the output has lost its last newline. */
-	(void)lines_end(&lines, &ignored);
-	if (!t.is_complete)
-		t.why = "its test of encryption did not finish";
-	r = root_shell_test(
-		m, arena_printf(&m->arena, "is_foreign_address %s",
-				shell_word_quote(&m->arena, advertised)));
-	*ret_why = r > 0 ? "it is behind NAT" : t.why;
-	return r < 0 ? r : 0;
-}
-
 int
 install_route_source(struct machine *m, const char *ip, const char **ret)
 {

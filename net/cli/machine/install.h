@@ -20,10 +20,6 @@ bool install_is_member(const json_t *info);
  * way to manager_addr, which may be NULL. data_port is as in firewall.h. */
 int install_examine(struct machine *m, const char *manager_addr,
 		    uint64_t data_port);
-/* Sets *ret_why to why the host cannot encrypt overlay traffic, or to NULL.
- * advertised is the value of --advertise-addr, or "". */
-int install_try_encryption(struct machine *m, const char *advertised,
-			   const char **ret_why);
 /* Sets *ret to the address from which the host would call ip, or to "". */
 int install_route_source(struct machine *m, const char *ip, const char **ret);
 /* Lets the user of the login use the daemon's socket. */

@@ -222,13 +222,6 @@ reaches_manager() { # ADDRESS:PORT
 	return 1
 }
 
-# Succeeds if an IPv4 address is given, and no device of this host has it.
-is_foreign_address() { # ADDRESS[:PORT]
-	echo "$1" | grep -Eqx '([0-9]+\.){3}[0-9]+(:[0-9]+)?' && has ip &&
-		! ip -o addr | grep -qF " inet ${1%:*}/" &&
-		! ip -o addr | grep -qF " inet ${1%:*} "
-}
-
 # Lets the user who logged in use the daemon's socket without sudo. Prints the
 # group if the user is new in it.
 admit_user() {

@@ -9,7 +9,6 @@
 #include "core/model/host/encryption.h"
 #include "core/base/shell_word.h"
 #include "net/cli/cluster/cluster.h"
-#include "net/cli/cluster/encryption.h"
 #include "net/cli/cluster/pairs.h"
 #include "net/cli/machine/install.h"
 #include "net/cli/machine/root_shell.h"
@@ -25,8 +24,8 @@ label_of(const json_t *node)
 }
 
 int
-network_plan_read(struct cli *cli, const json_t *swarm, const json_t *self,
-		  struct network_plan *ret, struct err *e)
+network_plan_read(struct cli *cli, const json_t *self, struct network_plan *ret,
+		  struct err *e)
 {
 	struct arena *a = &cli->arena;
 	const char *port = strrchr(tree_str(self, "ManagerStatus.Addr"), ':');
@@ -40,7 +39,6 @@ network_plan_read(struct cli *cli, const json_t *swarm, const json_t *self,
 	ret->manager_ip = cli_clean(a, tree_str(self, "Status.Addr"));
 	ret->manager_port =
 		cli_clean(a, port != NULL ? port + 1 : CLUSTER_PORT);
-	ret->encryption = encryption_setting(swarm, a);
 	ret->is_new = tree_i64(info, "Swarm.Nodes") == 1;
 	ret->is_exposed = ip_text_is_public(str_or(label, ret->manager_ip));
 	if (flag_given(ret->p, "data-path-addr") ||
@@ -129,28 +127,8 @@ choose(struct machine *m, struct network_plan *plan, const char *candidate)
 	return r;
 }
 
-/* The old nodes begin to encrypt as soon as a public host has joined. */
-static int
-test_encryption(struct machine *m, struct network_plan *plan)
-{
-	struct cli *cli = fleet_lock(m);
-	json_auto_t *faults = NULL;
-	int r = 0;
-
-	if (!plan->was_tested)
-		r = pairs_test(cli, PAIRS_COULD_ENCRYPT, &faults, &m->e);
-	if (r == 0 && json_array_size(faults) > 0)
-		r = err_set(&m->e, -ENOTSUP,
-			    "the host is not on the cluster's private network, "
-			    "and the other hosts cannot encrypt their traffic: "
-			    "see \"swarm doctor --encryption\"");
-	plan->was_tested = r == 0;
-	fleet_unlock(m);
-	return r;
-}
-
-static int
-find_private_addr(struct machine *m, struct network_plan *plan)
+int
+network_prepare(struct machine *m, struct network_plan *plan)
 {
 	for (uint32_t i = 0; i < plan->candidates.count; i++) {
 		const char *own;
@@ -163,52 +141,15 @@ find_private_addr(struct machine *m, struct network_plan *plan)
 		if (r != 0)
 			return r < 0 ? r : 0;
 	}
-	if (plan->is_new || plan->candidates.count == 0)
+	if (plan->is_new || plan->candidates.count == 0 ||
+	    ip_text_is_public(plan->manager_ip))
 		return 0;
-	if (ip_text_is_public(plan->manager_ip))
-		return str_eq(plan->encryption, "auto") &&
-				       !flag_bool(plan->p, "skip-checks")
-			       ? test_encryption(m, plan)
-			       : 0;
 	return err_set(&m->e, -ENETUNREACH,
 		       "the cluster's traffic uses a private network, and the "
 		       "host cannot reach the manager there, at %s:%s: attach "
 		       "it to that network. To use public addresses instead, "
 		       "see " LABEL_DATA_PATH_ADDR " in swarm-node(8)",
 		       plan->candidates.v[0], plan->manager_port);
-}
-
-static bool
-will_encrypt(const struct machine *m, const struct network_plan *plan)
-{
-	const char *given = flag_str(plan->p, "advertise-addr");
-
-	if (!str_eq(plan->encryption, "auto"))
-		return str_eq(plan->encryption, "on");
-	return m->private_addr == NULL &&
-	       !flag_given(plan->p, "data-path-addr") &&
-	       (plan->is_exposed || ip_text_is_public(str_or(given, m->addr)));
-}
-
-int
-network_prepare(struct machine *m, struct network_plan *plan)
-{
-	const char *why = NULL;
-	int r = find_private_addr(m, plan);
-
-	if (r == 0 && will_encrypt(m, plan) &&
-	    !flag_bool(plan->p, "skip-checks"))
-		r = install_try_encryption(
-			m, flag_str(plan->p, "advertise-addr"), &why);
-	if (r < 0 || why == NULL)
-		return r;
-	return err_set(
-		&m->e, -ENOTSUP,
-		"the cluster encrypts its traffic, and this host cannot, "
-		"because %s. To send all traffic between hosts "
-		"unencrypted instead, run \"swarm update --encryption "
-		"off\" and add it again",
-		why);
 }
 
 /* ---- after all have joined ----------------------------------------------- */
@@ -421,6 +362,4 @@ network_finish(struct cli *cli, struct machine *all, size_t count,
 		move_back(cli, &moved);
 	if (is_blocked)
 		pairs_print_rules(cli, &outsiders);
-	if (has_nodes)
-		pairs_warn_if_exposed(cli);
 }

@@ -17,17 +17,15 @@
 struct network_plan {
 	const struct parsed *p;
 	const char *manager_id, *manager_ip, *manager_port;
-	const char *encryption; /* the cluster's setting */
-	bool is_exposed;	/* the manager's data path is public */
-	bool is_new;		/* the manager is the only node */
+	bool is_exposed; /* the manager's data path is public */
+	bool is_new;	 /* the manager is the only node */
 	/* The manager's addresses on networks that the new hosts may share. */
 	struct strings candidates;
 	const char *chosen; /* among them, under the fleet's lock; or NULL */
-	bool was_tested;    /* the old nodes can encrypt; also under the lock */
 };
 
-/* swarm and self are the cluster and the manager that answers. */
-int network_plan_read(struct cli *cli, const json_t *swarm, const json_t *self,
+/* self is the manager that answers. */
+int network_plan_read(struct cli *cli, const json_t *self,
 		      struct network_plan *ret, struct err *e);
 /* Before a host joins: sets m->private_addr if it is on the private network.
  * Fails if the host could not take part in the cluster's networks. */

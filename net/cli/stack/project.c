@@ -7,7 +7,6 @@
 #include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "net/cli/cluster/pairs.h"
 #include "net/cli/rows.h"
 #include "net/cli/stack/exposure.h"
 #include "net/cli/stack/stack.h"
@@ -90,7 +89,6 @@ poll_risks(struct wait *w, struct err *e)
 	fputs("\n\n", cli->out);
 	project_put_risks(cli, risks);
 	exposure_print(cli, stack, TITLE_WIDTH);
-	pairs_warn_if_exposed(cli);
 	return CLI_OK;
 }
 

@@ -5,7 +5,6 @@
 
 #include "core/base/printable.h"
 #include "core/base/str.h"
-#include "net/cli/cluster/pairs.h"
 #include "net/cli/cluster/problems.h"
 #include "net/cli/format.h"
 #include "net/cli/stack/exposure.h"
@@ -202,7 +201,6 @@ put_text(struct cli *cli, const struct parsed *p, const struct status *s)
 	}
 	if (*advice != '\0')
 		cli_put(cli->out, arena_printf(&cli->arena, "%s\n\n", advice));
-	pairs_warn_if_exposed(cli);
 	fputs(s->risks != NULL ? "\n" : "", cli->out);
 	return problems_print_others(cli, s->problems);
 }

@@ -3,14 +3,15 @@ import contextlib
 import os
 
 import net
-from cluster import NET, Cluster
+import releases
+from cluster import NET, Cluster, run
 from machine import Machines
 from node import Skipped, check, check_in, long, real_timeouts, wait_for
 from provider import block, go_public, public
+from remedies import by_hand, follow, follows, listed
 from test_hosts import INIT, Terminal, check_reason, machines
 from test_network_refused import has_esp
 
-EXPOSED = "not encrypted"
 ORACLE = """*filter
 :INPUT ACCEPT [0:0]
 :FORWARD ACCEPT [0:0]
@@ -67,8 +68,10 @@ def test_plain_iptables_is_opened_for_good():
 @real_timeouts
 def test_ready_means_that_each_pair_has_passed():
     with rented("ab") as (laptop, a, b):
-        said = laptop.type(INIT + "a")
-        check(("its kernel has no IPsec" in said) != has_esp(), said)
+        laptop.type(INIT + "a")
+        if not has_esp():
+            check_reason(laptop.type("swarm node add b", 1), "b", "its kernel has no IPsec")
+            laptop.type("swarm update --encryption off")
         for blocked, why in (("tcp dport 2377", "cannot connect"),
                              ("udp dport { 4789, 4790 }", "failed the network test")):
             block(blocked)
@@ -80,7 +83,7 @@ def test_ready_means_that_each_pair_has_passed():
         block()
         said = laptop.type("swarm node add b")
         check_in("b  ready (nothing changed)", said)
-        check_in("is encrypted" if has_esp() else EXPOSED, said)
+        check(("is encrypted" in said) == has_esp(), said)
 
 
 @long
@@ -110,7 +113,9 @@ def test_a_shared_private_network_is_used_until_a_host_is_outside():
         laptop.type(INIT + "a")
         said = laptop.type("swarm node add b")
         check_in(f"uses the private address {NET}2", said)
-        check(EXPOSED not in said + laptop.type("swarm status"), said)
+        if not has_esp():
+            check_in("--encryption off", laptop.type("swarm node add c", 1))
+            laptop.type("swarm update --encryption off")
         a.stop()
         a.start()
         wait_for("the daemon is back", a.answers)
@@ -126,7 +131,7 @@ def test_a_shared_private_network_is_used_until_a_host_is_outside():
 @real_timeouts
 def test_a_private_network_that_not_all_share_is_not_used():
     with rented("abc", private="ab") as (laptop, *hosts):
-        laptop.type(INIT + "a")
+        laptop.type(INIT + "a" + ("" if has_esp() else " --encryption off"))
         laptop.type("swarm node add b c")
         check(data_path(laptop) == [public(h) for h in hosts], data_path(laptop))
 
@@ -139,10 +144,13 @@ def test_encryption_that_cannot_work_changes_nothing():
         m, w = c.host(), c.host()
         go_public(c.hosts)
         m.init()
+        check_in("swarm update --encryption off", w.join(m, ok=False))
+        check(len(m.nodes()) == 1, m.nodes())
+        m.swarm("update", "--encryption", "off")
         w.join(m)
         c.wait_ready()
         check_in("has no ESP", m.swarm("update", "--encryption", "on", ok=False))
-        check_in(EXPOSED, m.swarm("status", stderr=True))
+        check("encrypted" not in m.swarm("status", stderr=True), "the choice is questioned")
         check_in("production/encryption", m.swarm("doctor", "--production", ok=False))
         stack = b"services: {web: {image: swarm/whoami}}\n"
         m.swarm("stack", "deploy", "-c", "-", "shop", stdin=stack)
@@ -152,10 +160,62 @@ def test_encryption_that_cannot_work_changes_nothing():
             b"networks: {default: {driver_opts: {encrypted: 'true'}}}"))
         check(before == [t["ID"] for t in m.live("shop_web")], "a task was replaced")
 
-        swarm = m.ask("GET", "/swarm").json()  # the API tests no pairs
-        swarm["Spec"]["Labels"]["swarm.encryption"] = "on"
-        m.ask("POST", f"/swarm/update?version={swarm['Version']['Index']}", swarm["Spec"])
-        check_in("h2 has not set up encryption", m.swarm("status", ok=None, stderr=True))
+
+@long
+@follows("encryption-failed", "route-unencrypted")
+def test_a_host_that_becomes_public_sends_no_plain_text():
+    if has_esp():
+        raise Skipped("no-esp", "this kernel has ESP")
+
+    def create_bare(name, ok=True):
+        return m.swarm("service", "create", "-d", "--name", name, "--replicas=0", "--network",
+                       "host", "--route", f"{name}.test:8000", "swarm/whoami", ok=ok)
+
+    def plain_packets():
+        return int(run("nft", "list", "chain", "bridge", "provider", "wall")
+                   .split("packets ")[1].split()[0])
+
+    with Cluster() as c:
+        m, w = c.host(), c.host()
+        m.init("--proxy-constraint", "node.labels.none==1")
+        w.join(m)
+        c.wait_ready()
+        m.create("-p", "8080:80", "--constraint", "node.role==worker", "swarm/whoami")
+        wait_for("the mesh works", lambda: net.reaches(None, m.ip, 8080))
+        create_bare("bare")
+        w.inside("sh", "-c", "ip link add eth1 up type bridge && "
+                 f"ip addr add {public(w)}/32 dev eth1")
+        m.inside("ip", "route", "add", public(w), "dev", "eth0")
+        block("ip daddr 203.0.113.0/24 udp dport 4789 counter")
+        m.swarm("node", "update", "--label-add", f"swarm.data-path-addr={public(w)}", w.name)
+        with by_hand(m, "route-unencrypted", "network_mode: host"):
+            check_in("unencrypted", create_bare("other", ok=False))
+            m.swarm("service", "rm", "bare")
+        check_in(w.name, listed(m, "encryption-failed")[0]["Cause"])
+        net.reaches(None, m.ip, 8080)
+        check(plain_packets() == 0, "plain text was sent to the public address")
+        follow(m, "encryption-failed", "--encryption off")
+        wait_for("plain text is seen", lambda: (net.reaches(None, m.ip, 8080),
+                                                plain_packets())[1])
+
+
+@long
+@follows("traffic-unencrypted")
+def test_an_upgrade_keeps_a_site_up_if_its_hosts_cannot_encrypt():
+    with Cluster() as c:
+        m, w = (releases.boot(c, releases.LAST) for _ in range(2))
+        go_public(c.hosts)
+        m.init()
+        w.join(m)
+        c.wait_ready()
+        m.create("-p", "8080:80", "--constraint", "node.role==worker", "swarm/whoami")
+        block("udp dport 4790")
+        for h in w, m:
+            releases.change(c, h)
+        wait_for("the test has failed", lambda: any(
+            "cannot be turned on" in p["Cause"] for p in listed(m, "traffic-unencrypted") or ()))
+        check(net.reaches(None, m.ip, 8080), "the site is down")
+        follow(m, "traffic-unencrypted", "--encryption off")
 
 
 @long

@@ -31,7 +31,7 @@ def shop_at(provider, kind=Cluster):
     with kind() as c:
         m, w = c.host(), c.host()
         go_public(c.hosts)
-        m.init()
+        m.init("--encryption", "off")  # not every kernel has ESP
         w.join(m)
         c.wait_ready()
         with provider(c.dir, [("shop", m.ip), ("blog", FOREIGN),

@@ -118,29 +118,6 @@ add_public_node(struct cluster_test *c)
 	ct_put(c, n, TX_ABSENT);
 }
 
-static void
-encrypt_on(struct cluster_test *c, const char *id)
-{
-	struct node_object *n =
-		object_clone(state_get(c->state, OBJECT_NODE, id));
-
-	n->esp_epoch = 1;
-	ct_put(c, n, TX_ANY);
-}
-
-static void
-add_route_to_host(struct cluster_test *c, const char *name, int protocol)
-{
-	struct service *s = ct_service_new(name, 0);
-	struct arena *a = object_arena(s);
-
-	s->spec.endpoint = arena_alloc(a, sizeof(*s->spec.endpoint));
-	*array_push(&s->spec.endpoint->routes, a) =
-		(struct route_spec){ name, .port = 8000, .protocol = protocol };
-	array_push(&s->spec.task.networks, a)->target = "host";
-	ct_service_put(c, s);
-}
-
 T(traffic_from_a_public_address_must_be_encrypted)
 {
 	struct cluster_test c;
@@ -150,19 +127,12 @@ T(traffic_from_a_public_address_must_be_encrypted)
 	nt_ingress(&c);
 	EQ_STR(said(&c, "encryption"), NONE);
 	add_public_node(&c);
-	SAYS(&c, "encryption", "swarm update --encryption on");
+	SAYS(&c, "encryption", "swarm update --encryption auto");
 	to = object_clone(state_cluster(c.state));
 	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
 				   "swarm.encryption", "auto");
 	ct_put(&c, to, TX_ANY);
-	SAYS(&c, "encryption", "encrypting hosts drop -> Run \"swarm doctor\"");
-	encrypt_on(&c, "node1");
-	encrypt_on(&c, "node2");
 	EQ_STR(said(&c, "encryption"), NONE);
-	add_route_to_host(&c, "secure", ROUTE_HTTPS);
-	EQ_STR(said(&c, "encryption"), NONE);
-	add_route_to_host(&c, "plain", ROUTE_HTTP);
-	SAYS(&c, "encryption", "the requests for plain between");
 	end(&c);
 }
 

@@ -124,6 +124,13 @@ static const char *const unmarked[] = {
 	"Variables.Contents",
 	/* Without it, a change is not refused; the node still keeps the data. */
 	"TaskStatus.UnnamedWithData",
+	/* An older leader admits the host without a test. An older node runs all
+	 * of the doctor's checks. */
+	"Enroll.DataAddr", "Enroll.CanEncrypt", "Examine.OnlyEncryption",
+	/* The root itself keeps its constraints. Only the check of new names is
+	 * lost. */
+	"Issuer.Permitted", "Issuer.IsProvisional",
+	"",
 };
 
 /* The words of each enum. The previous release refuses an object or message
