@@ -87,11 +87,15 @@ kept_data(const struct stack_work *w, enum object_type type, const char *name)
 	const struct stack_entry *e = impact_remains(w->c);
 	const struct content_owner *o =
 		e != NULL ? remains_owner(e, type, name) : NULL;
+	/* The files of a one-off task come without a service. */
+	bool fits = w->want->services.count == 0;
 
-	for (uint32_t i = 0; o != NULL && i < w->want->services.count; i++)
-		if (remains_fit(e, &w->want->services.v[i].spec))
-			return control_secret_content(w->branch, o)->data;
-	return (struct bytes){ 0 };
+	if (o == NULL)
+		return (struct bytes){ 0 };
+	for (uint32_t i = 0; i < w->want->services.count; i++)
+		fits |= remains_fit(e, &w->want->services.v[i].spec);
+	return fits ? control_secret_content(w->branch, o)->data
+		    : (struct bytes){ 0 };
 }
 
 static void

@@ -256,6 +256,33 @@ T(a_rollback_leaves_an_external_secret_unless_it_is_named)
 	EQ_STR(key_of(&s, "app_db"), "old");
 }
 
+T(an_update_that_fails_with_a_new_secret_is_paused)
+{
+	OPEN(s);
+	const struct service *web;
+
+	CREATE_EXTERNAL(&s);
+	shop_do(&s, "POST /services/create",
+		"{\"Name\":\"web\",\"Mode\":{\"Replicated\":{\"Replicas\":2}},"
+		"\"UpdateConfig\":{\"Parallelism\":1,\"FailureAction\":"
+		"\"rollback\"},\"TaskTemplate\":{\"ContainerSpec\":{" READS(
+			"signing") "\"Image\":\"x\"}}}");
+	s.holds_starts = true;
+	rotate(&s, "signing");
+	web = named(&s, "web");
+	for (uint64_t slot = 1; slot <= 2; slot++) {
+		const struct task *t = ct_task(&s.c, web->head.id, slot);
+
+		if (t->status.state < TASK_RUNNING) {
+			ct_report(&s.c, t, TASK_FAILED);
+			break;
+		}
+	}
+	shop_run(&s);
+	EQ(named(&s, "web")->update_status->state, UPDATE_PAUSED);
+	EQ_STR(key_of(&s, "web"), "new");
+}
+
 T(a_removed_external_secret_returns_only_on_request)
 {
 	OPEN(s);
