@@ -255,9 +255,9 @@ def test_a_preview_says_that_it_gets_the_variables_of_production():
         def deploy(*words):
             return c.hosts[0].swarm("stack", "deploy", "--archive", "-", *words, stdin=project,
                                     stderr=True)
-        check("Warning: this copy" not in deploy("shop"), "production is warned")
-        check_in("this copy of shop gets KEY from .env", deploy("--data-from", "shop", "one"))
-        check("Warning: this copy" not in deploy("--data-from", "shop", "--env-file", "test.env", "two"),
+        check("no outside access" not in deploy("shop"), "production is isolated")
+        check_in("the variable KEY of one_db has a value of shop", deploy("--data-from", "shop", "one"))
+        check("no outside access" not in deploy("--data-from", "shop", "--env-file", "test.env", "two"),
               "it has its own")
 
 
