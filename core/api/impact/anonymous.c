@@ -82,14 +82,6 @@ add_replacement(struct assessment *w, const struct service *s,
 	}
 }
 
-/* Only our client sends these requests, so it can accept the risk. */
-static bool
-is_own_update(const struct request *r)
-{
-	return r->op == OP_STACK_DEPLOY ||
-	       (r->op == OP_SERVICE_UPDATE && r->params.complete);
-}
-
 void
 impact_on_anonymous_data(struct assessment *w, const void *before,
 			 const void *after)
@@ -99,7 +91,7 @@ impact_on_anonymous_data(struct assessment *w, const void *before,
 
 	if (from != NULL)
 		all = state_tasks_of_service(w->v.state, from->head.id);
-	w->is_binding = is_own_update(w->c->r);
+	w->is_binding = impact_is_own_update(w);
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
 

@@ -27,6 +27,8 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_anonymous_mounts, FACT,
 	  STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_rescheduling, FACT,
+	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_return, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_seeds, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_originals, HINT, STOPS_SOME },
@@ -219,6 +221,15 @@ impact_is_from_file(const struct assessment *w, const struct service *s)
 	return r->op == OP_STACK_DEPLOY ||
 	       (r->op == OP_SERVICE_UPDATE && *service_stack(s) != '\0' &&
 		!r->params.complete && !params_roll_back(&r->params));
+}
+
+bool
+impact_is_own_update(const struct assessment *w)
+{
+	const struct request *r = w->c->r;
+
+	return r->op == OP_STACK_DEPLOY ||
+	       (r->op == OP_SERVICE_UPDATE && r->params.complete);
 }
 
 const struct stack_entry *

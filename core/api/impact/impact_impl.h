@@ -33,7 +33,7 @@ impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 impact_fn impact_of_separation, impact_of_older_copy;
 impact_fn impact_of_takeover, impact_of_other_copy;
 impact_fn impact_on_records;
-impact_fn impact_of_anonymous_mounts;
+impact_fn impact_of_anonymous_mounts, impact_of_rescheduling;
 impact_fn impact_on_anonymous_data, impact_of_drain_on_anonymous_data;
 impact_fn impact_on_layers, impact_of_drain_on_layers;
 impact_fn impact_of_fill, impact_of_restore, impact_of_choice,
@@ -64,6 +64,9 @@ struct service_span impact_services(struct assessment *w);
 bool impact_is_removal(const struct assessment *w);
 /* Returns whether the request has the whole spec of s, from a compose file. */
 bool impact_is_from_file(const struct assessment *w, const struct service *s);
+/* Returns whether it is a deployment or an update that only our client sends.
+ * Unlike Docker's, that client can accept a risk. */
+bool impact_is_own_update(const struct assessment *w);
 /* A task that is assigned to a node may have started, even if the tables do not
  * show that yet. */
 bool impact_is_at_work(const struct assessment *w, const struct task *t);

@@ -10,8 +10,11 @@ import tarfile
 from cluster import Cluster
 from data import IMAGE, describe, home, keeper, load, log, path, put, says
 from node import SWARM, Background, check, check_in, long, wait_for
+from project import Project, own_disks
 from test_disk import Small
-from test_up import service, shop, write
+from test_remote_api import sshd
+from test_up import service, write
+from test_volumes import own_run
 
 MIB = 1 << 20
 # Owner, user 70, group, mask and others, as the kernel encodes an ACL.
@@ -188,20 +191,24 @@ def test_an_export_without_room_for_its_snapshot_is_refused():
 
 @long
 def test_a_project_directory_in_use_is_fetched_as_of_one_instant():
-    for is_protected in True, False:
-        with Cluster(managers=1) as c:
-            p = shop(c, {"data/keep": "1"})
+    web = service("./data:/d", entrypoint=["sh", "-c", COUNTS.format(size=4 * MIB).replace("$", "$$")])
+    with own_run(), Cluster(managers=1) as c, sshd(c.hosts[0]) as commands:
+        m = c.hosts[0]
+        os.symlink(SWARM, commands + "/swarm")
+        own_disks(c)
+        load(c)
+        for name, is_protected in ("volume", True), ("directory", False):
+            p = Project(name, {"data/keep": "1"}, door="ssh://box")
             p.variables = ["XDG_CONFIG_HOME=/mnt/config"]
-            write(p, is_protected, web=service("./data:/d", entrypoint=[
-                "sh", "-c", COUNTS.format(size=4 * MIB).replace("$", "$$")]))
+            write(p, is_protected, web=web)
             p.swarm("up")
-            says(c.hosts[0], "number", "exec", "shop_web", "sh", "-c", "ls /d/b")
+            says(m, "number", "exec", name + "_web", "sh", "-c", "ls /d/b")
             p.swarm("compose", "fetch", "data")
             a, b = (int(p.get(f"data/{t}/number")) for t in "ab")
             check(a - b in (0, 1), (a, b))
             p.swarm("compose", "fetch", "data/b/number")
             check(int(p.get("data/b/number")) > b, "a single file")
-            wait_for("the snapshots are deleted", lambda c=c: not snapshots(c.hosts[0]))
+        wait_for("the snapshots are deleted", lambda: not snapshots(m))
 
 
 def test_a_failed_import_changes_nothing():

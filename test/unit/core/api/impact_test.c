@@ -368,6 +368,24 @@ T(data_in_an_anonymous_volume_stops_only_our_own_client)
 		"data:");
 }
 
+T(a_service_with_data_stops_waiting_for_its_host_only_if_that_is_accepted)
+{
+#define SOON ",\"" LABEL_RESCHEDULE_AFTER "\":\"1m\""
+	const char *db = SPEC("shop", "db", SOON, VOLUME("shop_data"), "");
+	const char *update = "POST /services/x/update?complete=true";
+
+	OPEN(s);
+	put(&s, with(&s, SPEC("shop", "db", "", VOLUME("shop_data"), "")));
+	put(&s, with(&s, SPEC("shop", "web", "", "", "")));
+	HAS(of_put(&s, update, with(&s, db)), "refused data:shop_db");
+	HAS(of_put(&s, "POST /services/x/update", with(&s, db)),
+	    "told data:shop_db");
+	MISSING(of_put(&s, update, with(&s, SPEC("shop", "web", SOON, "", ""))),
+		"data:");
+	put(&s, with(&s, db));
+	MISSING(of_put(&s, update, with(&s, db)), "reschedule");
+}
+
 T(files_that_each_container_recreates_are_not_reported_again)
 {
 	const char *next = SPEC("shop", "web", SAFE, V("2"), "");
