@@ -220,7 +220,6 @@ port_of(const struct local_task *lt, const struct port_config *c,
 		.address = lt->r.status.address,
 		.host_ip = c->host_ip,
 		.allow = c->allow,
-		.bypasses_firewall = c->allow.count > 0,
 	};
 }
 
@@ -330,7 +329,6 @@ port_of_mesh(const struct view_mesh *m, size_t at)
 		.address = m->leg,
 		.host_ip = p->host_ip,
 		.allow = p->allow,
-		.bypasses_firewall = p->allow.count > 0,
 	};
 }
 
@@ -347,14 +345,18 @@ agent_ports(const struct agent *a, struct host_port *ret, size_t max)
 		     k++) {
 			if (is_outbid(a, lt, &lt->r.ports.v[k]))
 				continue;
-			if (n < max)
+			if (n < max) {
 				port_of(lt, &lt->r.ports.v[k], &ret[n]);
+				access_apply(a, lt->task, &ret[n]);
+			}
 			n++;
 		}
 	}
 	for (size_t i = 0; i < mesh.count; i++, n++)
-		if (n < max)
+		if (n < max) {
 			ret[n] = port_of_mesh(&mesh, i);
+			access_apply(a, NULL, &ret[n]);
+		}
 	return n;
 }
 

@@ -40,6 +40,7 @@ agent_new(const struct agent_config *config, struct now now)
 		a->view = a->own_view =
 			view_new(config->node_id, config->egress_subnet);
 	a->gate = config->gate;
+	a->access = config->access;
 	set_subnet(a, config->egress_subnet);
 	arena_init(&a->out_arena);
 	a->now = now;

@@ -21,6 +21,7 @@
 /* longest wait for peers to stop connecting before a task is stopped */
 #define AGENT_DRAIN_MS 2000
 
+struct access_orders;
 struct agent;
 
 /* Containers may use the live copy until the lease expires; see
@@ -56,6 +57,7 @@ struct agent_config {
 	/* Borrowed; outlives the agent. NULL: this node is in no cluster. */
 	struct view *view;
 	const struct volume_gate *gate; /* borrowed; NULL: nothing is checked */
+	const struct access_orders *access; /* borrowed; NULL: no exceptions */
 };
 
 struct agent *agent_new(const struct agent_config *config, struct now now);
@@ -200,6 +202,8 @@ bool agent_next(struct agent *a, struct agent_out *ret);
 /* The host ports wanted now, by tasks and by the routing mesh. Fills in up to
  * max of them and returns how many there are. */
 size_t agent_ports(const struct agent *a, struct host_port *ret, size_t max);
+/* Call after a change of agent_config.access. */
+void agent_access_changed(struct agent *a, struct now now);
 
 /*
  * Answers OP_CONTAINER_LIST and OP_CONTAINER_INSPECT: writes the JSON that

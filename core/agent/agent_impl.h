@@ -178,6 +178,7 @@ struct agent {
 	struct view *view;
 	struct view *own_view; /* an empty one, outside of a cluster */
 	const struct volume_gate *gate;
+	const struct access_orders *access; /* or NULL */
 	bool has_followers; /* also if it had sidecars earlier; see follow.c */
 	bool gated;	    /* a task may be waiting for its volumes */
 	uint64_t mesh_version; /* of the last mesh ports that were put out */
@@ -191,6 +192,13 @@ struct agent {
 	size_t out_at, out_count, out_cap;
 	struct arena out_arena;
 };
+
+/* ---- access.c ------------------------------------------------------------ */
+
+/* Sets who may connect to p, a port of t. t is NULL for the routing mesh. */
+void access_apply(const struct agent *a, const struct task *t,
+		  struct host_port *p);
+bool access_is_socket_writer(const struct agent *a, const struct task *t);
 
 /* ---- out.c -------------------------------------------------------------- */
 

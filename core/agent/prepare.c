@@ -178,6 +178,7 @@ prepare_fill(struct agent *a, const struct local_task *lt,
 	o->node_id = arena_strdup(arena, a->node_id);
 	o->node_hostname = arena_strdup(arena, a->description->hostname);
 	o->labels = addresses_labels(a, lt, arena);
+	o->is_socket_writer = access_is_socket_writer(a, lt->task);
 	names = prepare_names(a, lt, arena);
 	model_copy(&expand_names_type, &names, arena, &o->names);
 }

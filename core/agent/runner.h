@@ -112,6 +112,7 @@ struct runner_order {
 	/* The task takes over the writable layer from one of these tasks. A
 	 * value is the ID of that task's image, or empty if it is unknown. */
 	struct kvs earlier;
+	bool is_socket_writer; /* see socket_rights_of() */
 	/* PROBE */
 	struct strings argv;
 	int64_t timeout_ns;

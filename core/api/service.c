@@ -3,6 +3,7 @@
 
 #include "core/api/control_impl.h"
 #include "core/api/cronjob.h"
+#include "core/api/impact/exposure.h"
 #include "core/api/impact/impact.h"
 #include "core/api/network/keep.h"
 #include "core/api/volume/volume.h"
@@ -410,8 +411,8 @@ try_again(struct control *c, const struct service *from, struct service *s)
 }
 
 /* The spec is unchanged: resumes a paused update, tries failing tasks again,
- * accepts that an update was rolled back, and takes new credentials. The spec
- * for a rollback stays. */
+ * accepts that an update was rolled back, confirms ports, and takes new
+ * credentials. The spec for a rollback stays. */
 static void
 resume(struct control *c, const struct service *from, const char *auth)
 {
@@ -420,6 +421,7 @@ resume(struct control *c, const struct service *from, const char *auth)
 	struct service *s;
 
 	if (!again && !update_was_undone(from) &&
+	    !exposure_is_confirmed_by(c, from) &&
 	    str_eq(auth, bound(c, from->registry_auth, &from->spec))) {
 		control_reply_text(c, answer_for(c, NULL, &from->spec));
 		return;

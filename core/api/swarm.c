@@ -12,6 +12,7 @@
 #include "core/manager/feature.h"
 #include "core/manager/traffic.h"
 #include "core/manager/validate/external_ca.h"
+#include "core/model/access.h"
 #include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"
@@ -166,6 +167,16 @@ check_data_port(uint64_t port, struct err *e)
 		       DATA_PATH_PORT_MAX);
 }
 
+/* Only the request has a label that was set to an empty value. */
+static void
+replace_kept_access(struct control *c, struct cluster *to)
+{
+	struct cluster_spec sent = { 0 };
+
+	if (control_body(c, &cluster_spec_type, &sent))
+		access_replace_kept(to, &sent.labels);
+}
+
 /* Reads ?dataPathPort=N, which belongs to the cluster and not to its spec. It
  * must differ from the nodes' gossip ports, which are UDP, too. */
 static bool
@@ -231,6 +242,7 @@ control_swarm_update(struct control *c)
 	model_copy(&cluster_spec_type, &spec, object_arena(to), &to->spec);
 	update_encryption(c->env->state, to);
 	to->data_path_port = port;
+	replace_kept_access(c, to);
 	tx_put(&c->ret->tx, to, from->head.version.index);
 	control_propose(c, 200, "");
 }
@@ -364,6 +376,7 @@ put_cluster(struct control *c, const struct init *i,
 	     k++)
 		strings_add(&o->default_addr_pool, a, default_pools[k]);
 	o->prefers_ingress = true;
+	o->kept_access = arena_alloc(a, sizeof(*o->kept_access));
 	put_keys(o, i, start);
 	tx_put(&c->ret->tx, o, TX_ABSENT);
 }

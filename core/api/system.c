@@ -10,6 +10,7 @@
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/traffic.h"
+#include "core/model/access.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"
@@ -226,7 +227,10 @@ put_member(struct control *c, struct json *w)
 	put_traffic(c->env, w);
 	put_proxy_source(s, w);
 	if (cluster) {
-		write_cluster_info(cluster, c->a, &info);
+		struct cluster shown = *cluster;
+
+		shown.spec.labels = access_labels_in_effect(cluster, c->a);
+		write_cluster_info(&shown, c->a, &info);
 		json_key(w, "Cluster");
 		json_raw(w, buf_cstr(&info));
 	}

@@ -15,6 +15,7 @@
 #include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
+#include "core/model/port.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/status.h"
 
@@ -410,6 +411,7 @@ show(struct trial *t, const struct subject *x)
 		x->view.running,
 		x->view.wanted,
 		.has_warnings = (c != NULL && c->mounts.count > 0) ||
+				endpoint_has_ports(x->s->spec.endpoint) ||
 				behavior_has(&x->s->spec.labels,
 					     BEHAVIOR_REPORTS_UNSAVED_FILES)
 	};

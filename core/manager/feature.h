@@ -102,7 +102,7 @@ struct feature {
 	const struct promise *promises;
 	const struct checklist_item *checklist;
 
-	/* Adds the impacts that a request has on data because of the feature;
+	/* Adds the impacts that a request has because of the feature;
 	 * see core/api/impact. Its refusals apply to every client. */
 	void (*assess)(struct assessment *w);
 	/* Amends the transaction of any request before it is proposed, or
@@ -117,6 +117,10 @@ struct feature {
 	struct objection (*check_deployed)(const struct control_env *env,
 					   struct object_span services,
 					   struct arena *a);
+	/* Adds what the user should know once the tasks of s run, in a. */
+	void (*warn_of_service)(const struct control_env *env,
+				const struct service *s, struct arena *a,
+				struct strings *to);
 	/* Returns the highest entry number of the stack that the feature's
 	 * objects refer to. */
 	uint64_t (*last_entry)(const struct state *s, const char *stack);
@@ -165,7 +169,7 @@ struct feature {
 	void (*rehearse)(const struct cluster *real, struct cluster *to);
 };
 
-#define FEATURES_MAX 20
+#define FEATURES_MAX 21
 extern const struct feature *const feature_rows[]; /* ends with NULL */
 extern const size_t feature_count;
 

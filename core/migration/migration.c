@@ -77,6 +77,7 @@ static const struct migration migrations[] = {
 	  migrate_record_reason },
 	{ "undo notes of stacks", OBJECT_STACK, migrate_undo_notes },
 	{ "proxy image", OBJECT_CLUSTER, migrate_proxy_image },
+	{ "access to ports and sockets", OBJECT_CLUSTER, migrate_access },
 	{ "names of nodes", OBJECT_NODE, migrate_hostname },
 };
 

@@ -7,6 +7,9 @@
 /* Adds a copy of the object to tx, and returns it for changes. */
 void *migration_edit(const void *object, struct tx *tx);
 
+/* access.c */
+void migrate_access(const struct state *s, const void *object, struct tx *tx);
+
 /* undo_notes.c */
 void migrate_undo_notes(const struct state *s, const void *object,
 			struct tx *tx);

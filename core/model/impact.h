@@ -13,6 +13,11 @@ enum impact_kind {
 	IMPACT_DOWNTIME,
 };
 
+/* Impacts of the kind IMPACT_OTHERS that are named, and accepted, by these
+ * words instead. The previous release cannot read a further kind. */
+#define IMPACT_TOPIC_PORT "port"
+#define IMPACT_TOPIC_SOCKET "socket"
+
 /* From IMPACT_WAITS on, the request changes nothing. */
 enum impact_verdict {
 	IMPACT_REPORTED = 1,

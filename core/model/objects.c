@@ -8,6 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
+#include "core/model/access.h"
 #include "core/model/stack/renewal.h"
 #include "core/model/evidence.h"
 #include "core/model/proxy/proxy.h"
@@ -478,6 +479,7 @@ TYPE(service, "Service",
 	BOOL(previous_never_ran, "PreviousNeverRan", 92, INTERNAL),
 	BOOL(never_ran, "NeverRan", 93, INTERNAL),
 	KVS(hostnames, "Hostnames", 94, INTERNAL),
+	PTR(unconfirmed, "Unconfirmed", 106, INTERNAL, unconfirmed_ports),
 	PTR(job, "JobStatus", 11, OMIT, job_status));
 #undef THIS
 
@@ -776,5 +778,6 @@ TYPE(node, "Node",
 	ENUM(maintenance, "Maintenance", 86, OMIT, node_maintenance),
 	TIME(leaves_until, "LeavesUntil", 97, INTERNAL),
 	LIST(failed_checks, "FailedChecks", 33, INTERNAL, check_verdict),
+	BOOL(has_public_addr, "HasPublicAddr", 106, INTERNAL),
 	STRING(upgraded_from, "UpgradedFrom", 34, OMIT));
 #undef THIS

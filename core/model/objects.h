@@ -12,6 +12,7 @@
 
 #include "core/codec/type.h"
 #include "core/model/host/policy.h"
+#include "core/model/image/former.h"
 #include "core/model/object.h"
 #include "core/model/proxy/route_maintenance.h"
 #include "core/model/proxy/route.h"
@@ -189,6 +190,7 @@ struct service {
 	/* internal: by slot, the host names that differ from the derived ones;
 	 * see core/model/stack/hostname.h */
 	struct kvs hostnames;
+	struct unconfirmed_ports *unconfirmed; /* internal: access.h; or NULL */
 };
 
 /* ---- task -------------------------------------------------------------- */
@@ -554,6 +556,7 @@ struct node_object {
 	/* For a manager: its previous version, until the changes of the upgrade
 	 * are accepted. */
 	const char *upgraded_from;
+	bool has_public_addr; /* on any device, as it last reported */
 };
 
 /* ---- cluster ----------------------------------------------------------- */
@@ -640,18 +643,6 @@ struct esp_key {	     /* for encrypted networks */
 };
 #define DATA_PATH_PORT 4789 /* for VXLAN, if data_path_port is unset */
 
-/* See core/manager/former_images.h. */
-struct former_image {
-	const char *stack, *service;
-	const char *image; /* with its digest */
-	int64_t since;	   /* the service has had it */
-};
-struct former_images {
-	struct former_image *v;
-	uint32_t count;
-};
-extern const struct type former_image_type;
-
 struct cluster {
 	struct object head;
 	struct cluster_spec spec;
@@ -686,7 +677,8 @@ struct cluster {
 	struct proxy_shared *proxy; /* proxy/proxy.h; or NULL */
 	/* It was created by 0.7.0 or later; see proxy_uses_ingress(). */
 	bool prefers_ingress;
-	struct public_dns *public_dns; /* proxy/public_dns.h; or NULL */
+	struct kept_access *kept_access; /* access.h; NULL before 0.8.0 */
+	struct public_dns *public_dns;	 /* proxy/public_dns.h; or NULL */
 	struct route_maintenances maintenances;
 	struct kvs acknowledged;      /* key of a problem -> its since */
 	LIST_OF(struct grant) grants; /* oldest first */

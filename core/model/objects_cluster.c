@@ -1,6 +1,7 @@
 /* objects_cluster.c - the tables of cluster and networks; see objects.c. */
 #include "core/codec/fields.h"
 #include "core/codec/release.h"
+#include "core/model/access.h"
 #include "core/model/backup_job.h"
 #include "core/model/system_image.h"
 #include "core/model/objects.h"
@@ -153,6 +154,7 @@ TYPE(cluster, "Cluster",
 	PTR(proxy, "Proxy", 50, INTERNAL, proxy_shared),
 	PTR(public_dns, "PublicDNS", 97, INTERNAL, public_dns),
 	BOOL(prefers_ingress, "PrefersIngress", 98, INTERNAL),
+	PTR(kept_access, "KeptAccess", 106, INTERNAL, kept_access),
 	KVS(acknowledged, "Acknowledged", 52, INTERNAL),
 	LIST(maintenances, "Maintenances", 51, INTERNAL, route_maintenance),
 	LIST(system_images, "SystemImages", 100, INTERNAL, system_image),

@@ -6,6 +6,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/fields.h"
+#include "core/model/host/encryption.h"
 
 #define ALL_BITS 128
 
@@ -51,6 +52,53 @@ port_is_limited(const struct port_config *p)
 	struct ip_net at;
 
 	return p->allow.count > 0 || port_address(p->host_ip, &at);
+}
+
+static bool
+is_at_loopback(const struct port_config *p)
+{
+	struct ip_net at, v4, v6;
+
+	return port_address(p->host_ip, &at) &&
+	       port_subnet("127.0.0.0/8", &v4) && port_subnet("::1", &v6) &&
+	       (ip_net_contains(&v4, &at.ip) || ip_net_contains(&v6, &at.ip));
+}
+
+bool
+port_obeys_firewall(const struct port_config *p)
+{
+	return p->allow.count == 0 && !is_at_loopback(p);
+}
+
+bool
+port_is_open_to_all(const struct port_config *p)
+{
+	struct ip_net net;
+
+	if (port_address(p->host_ip, &net) && !ip_is_public(&net.ip))
+		return false;
+	for (uint32_t i = 0; i < p->allow.count; i++)
+		if (port_subnet(str_or(p->allow.v[i], ""), &net) &&
+		    net.bits == (ip_is_v4(&net.ip) ? ALL_BITS - 32 : 0))
+			return true;
+	return p->allow.count == 0;
+}
+
+bool
+port_is_random(const struct endpoint_spec *ep, uint64_t published, int protocol)
+{
+	bool has_random = false;
+
+	for (uint32_t i = 0; ep != NULL && i < ep->ports.count; i++) {
+		const struct port_config *p = &ep->ports.v[i];
+
+		if (port_protocol(p) != protocol)
+			continue;
+		if (p->published_port == published)
+			return false;
+		has_random |= p->published_port == 0;
+	}
+	return has_random;
 }
 
 bool

@@ -39,6 +39,13 @@ port_in_mesh(const struct port_config *p)
 	return (uint16_t)(p->mesh_port != 0 ? p->mesh_port : p->published_port);
 }
 
+/* Returns whether ep, which may be NULL, has a published port or a route. */
+static inline bool
+endpoint_has_ports(const struct endpoint_spec *ep)
+{
+	return ep != NULL && ep->ports.count + ep->routes.count > 0;
+}
+
 /* Parses an address or a subnet. */
 bool port_subnet(const char *text, struct ip_net *ret);
 /* Returns false if host_ip is invalid, or stands for all addresses. */
@@ -48,6 +55,14 @@ bool port_addresses_overlap(const char *x, const char *y);
 
 /* Returns whether p has a host_ip or allows only some callers. */
 bool port_is_limited(const struct port_config *p);
+/* Returns whether the host's firewall decides which other machines may connect:
+ * p has no allow list, and is not only open at a loopback address. */
+bool port_obeys_firewall(const struct port_config *p);
+/* Returns whether p admits every source, at an address that may be public. */
+bool port_is_open_to_all(const struct port_config *p);
+/* Returns whether a host or the managers chose the number of a port of ep. */
+bool port_is_random(const struct endpoint_spec *ep, uint64_t published,
+		    int protocol);
 /* Returns whether the two cannot be open on one host at the same time. */
 bool port_clashes(const struct port_config *x, const struct port_config *y);
 /* Fails with -EINVAL if host_ip or allow is invalid. */

@@ -9,6 +9,7 @@
 #ifndef CORE_MODEL_SETTINGS_TABLE_H
 #define CORE_MODEL_SETTINGS_TABLE_H
 
+#include "core/model/access.h"
 #include "core/model/backup_policy.h"
 #include "core/model/cert_labels.h"
 #include "core/model/drill.h"
@@ -72,6 +73,11 @@
 	    "Encrypt overlay traffic between nodes: \"on\", \"off\", or " \
 	    "\"auto\", which encrypts if a node has a public address", \
 	    .words = "on, off or auto"), \
+	ROW(LABEL_FIREWALL_BYPASS, "firewall-bypass", LIST, NULL, \
+	    "Comma-separated published ports, as SERVICE:PORT/PROTOCOL, that " \
+	    "the hosts' firewalls do not close (default those that were open " \
+	    "before the upgrade to 0.8.0)", \
+	    .accept = access_check_ports), \
 	ROW(LABEL_IMAGE_GC, "image-gc", TEXT, IMAGE_GC_DEFAULT, \
 	    "Disk usage at which a node starts and stops removing unused " \
 	    "images, or off", \
@@ -102,6 +108,10 @@
 	    "\"ingress\" network, or that of their \"host\" (default " \
 	    "ingress; host in a cluster created before 0.7.0)", \
 	    .words = "ingress or host"), \
+	ROW(LABEL_SOCKET_WRITERS, "socket-writers", LIST, NULL, \
+	    "Comma-separated services that get the whole API through a " \
+	    "read-only mount of its socket (default those that had such a " \
+	    "mount before the upgrade to 0.8.0)"), \
 	ROW(LABEL_TRUSTED_PROXY, "trusted-proxy", LIST, NULL, \
 	    "Comma-separated subnets of load balancers that are trusted to " \
 	    "report the client's address", \

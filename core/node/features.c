@@ -2,6 +2,7 @@
  * of the centre names a feature. */
 #include "core/node/features.h"
 
+#include "core/access/access.h"
 #include "core/audit/audit.h"
 #include "core/backup/backups.h"
 #include "core/base/check.h"
@@ -26,13 +27,17 @@
 
 /* In the order of their steps. */
 const struct feature *const feature_rows[] = {
-	&checks_feature,  &proxy_feature,	 &floating_feature,
-	&cert_feature,	  &backup_feature,	 &notify_feature,
-	&rollout_feature, &system_image_feature, &history_feature,
-	&point_feature,	  &drill_feature,	 &images_topic,
-	&volumes_topic,	  &registries_topic,	 &images_feature,
-	&protect_feature, &user_feature,	 &evict_feature,
-	&audit_feature,	  &public_dns_feature,	 NULL,
+	&checks_feature,   &proxy_feature,
+	&floating_feature, &cert_feature,
+	&backup_feature,   &notify_feature,
+	&rollout_feature,  &system_image_feature,
+	&history_feature,  &point_feature,
+	&drill_feature,	   &images_topic,
+	&volumes_topic,	   &registries_topic,
+	&images_feature,   &protect_feature,
+	&user_feature,	   &evict_feature,
+	&audit_feature,	   &public_dns_feature,
+	&access_feature,   NULL,
 };
 const size_t feature_count = ARRAY_LEN(feature_rows) - 1;
 _Static_assert(ARRAY_LEN(feature_rows) <= FEATURES_MAX + 1, "raise the limit");
@@ -94,7 +99,10 @@ features_pulled(struct node *n, const char *image, const char *error)
 void
 features_addresses_changed(struct node *n)
 {
+	struct feature_node v = view_of(n);
+
 	topics_changed(n, &public_dns_feature);
+	turn_to(&v, &access_feature)->take_event(&v, NULL);
 }
 
 bool
@@ -110,6 +118,13 @@ features_shutdown_ms(const struct node *n)
 {
 	return rollout_shutdown_ms(
 		n->features.parts[feature_index(&rollout_feature)]);
+}
+
+const struct access_orders *
+features_access(const struct node *n)
+{
+	return access_in_force(
+		n->features.parts[feature_index(&access_feature)]);
 }
 
 /* ---- the view ------------------------------------------------------------ */

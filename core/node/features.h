@@ -37,6 +37,9 @@ void features_take_report(struct node *n, const struct feature *f,
 /* Returns until when a shutdown of the host waits for its tasks to leave. */
 uint64_t features_shutdown_ms(const struct node *n);
 
+/* Returns the exceptions that this node applies. The address never changes. */
+const struct access_orders *features_access(const struct node *n);
+
 /* The end of supply_prefetch(). error is empty after a success. */
 void features_pulled(struct node *n, const char *image, const char *error);
 

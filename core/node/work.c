@@ -19,7 +19,8 @@ renew_agent(struct node *n, struct view *view)
 		.egress_subnet = n->host.egress_subnet,
 		.root_dir = n->host.root_dir,
 		.view = view,
-		.gate = view != NULL ? &n->volumes.gate : NULL
+		.gate = view != NULL ? &n->volumes.gate : NULL,
+		.access = view != NULL ? features_access(n) : NULL,
 	};
 	struct agent *former = n->agent;
 

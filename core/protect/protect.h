@@ -31,8 +31,9 @@ struct summary {
 	const char *stack, *level;
 	struct strings sites;
 	struct strings host, version, all_hosts; /* a sentence each */
-	bool passes_compose_mode; /* of the source of a preview */
-	bool is_pending;	  /* a standby is about to be ready */
+	struct strings open_ports; /* empty: no host has a public address */
+	bool passes_compose_mode;  /* of the source of a preview */
+	bool is_pending;	   /* a standby is about to be ready */
 	struct former_images former_images;
 	struct strings withdrawn_images;
 	struct gather_shown *gather;

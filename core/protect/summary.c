@@ -1,5 +1,6 @@
 /* summary.c - GET /stacks/NAME/risks: what a failure would lose, in sentences.
  */
+#include "core/access/access.h"
 #include "core/api/rights/rights.h"
 #include "core/api/rights/tags.h"
 #include "core/api/volume/volume.h"
@@ -47,6 +48,7 @@ LOCAL_TYPE(summary, "StackRisks",
 	PTR(gather, "Gather", 141, OMIT, gather_shown),
 	BOOL(passes_compose_mode, "ComposeMode", 142, OMIT),
 	STRINGS(withdrawn_images, "WithdrawnImages", 143, OMIT),
+	STRINGS(open_ports, "OpenToTheInternet", 106, OMIT),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -288,6 +290,16 @@ summary_data(struct homes_view *v, const char *stack)
 }
 
 static void
+add_open_ports(struct homes_view *v, struct summary *to)
+{
+	const char *text =
+		access_describe_stack(v->state, v->m, to->stack, &v->arena);
+
+	if (text != NULL)
+		strings_add(&to->open_ports, &v->arena, text);
+}
+
+static void
 describe(struct homes_view *v, struct summary *to)
 {
 	const struct stack_data data = data_of_stack(v, to->stack);
@@ -296,6 +308,7 @@ describe(struct homes_view *v, struct summary *to)
 	struct arena *a = &v->arena;
 
 	add_sites(v, to);
+	add_open_ports(v, to);
 	host_loss_describe(v, held, to);
 	for (uint32_t i = 0; i < data.snapshots.count; i++)
 		if (data.snapshots.v[i].uses.v[0].is_global)

@@ -7,6 +7,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/lexicon.h"
 #include "core/manager/system/system.h"
+#include "core/model/host/encryption.h"
 #include "core/model/proxy/route.h"
 #include "core/public_dns/keeper.h"
 #include "core/public_dns/targets.h"
@@ -148,6 +149,23 @@ store(struct plan *p, const struct public_dns *d)
 			: NULL;
 }
 
+/* The tables keep this fact while the node is down, and for the next leader. */
+static void
+note_public_hosts(struct controllers *m, struct plan *p)
+{
+	state_each (struct node_object, n, m->state, OBJECT_NODE) {
+		const struct host_addresses *r = map_get(
+			feature_reports(m, &public_dns_feature), n->head.id);
+		bool is_public = false;
+
+		for (uint32_t i = 0; r != NULL && i < r->all.count; i++)
+			is_public |= ip_text_is_public(r->all.v[i]);
+		if (r != NULL && is_public != n->has_public_addr &&
+		    !plan_is_full(p))
+			plan_node_edit(p, n)->has_public_addr = is_public;
+	}
+}
+
 static void
 controller_step(struct controllers *m, struct plan *p)
 {
@@ -156,6 +174,7 @@ controller_step(struct controllers *m, struct plan *p)
 		public_dns_of(state_cluster(m->state))->keeper;
 	struct public_dns found = { 0 };
 
+	note_public_hosts(m, p);
 	lookups_follow(&self->lookups, m->state);
 	if (self->lookups.all.count > 0)
 		found = targets_find(m, &self->lookups, &self->departed,

@@ -8,9 +8,11 @@
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/point.h"
+#include "core/model/port.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/model/text.h"
+#include "core/protocol/socket_scope.h"
 
 /* Returns whether s is protected, and writes to a mount of this type whose
  * source is within the folder. folder may be NULL. */
@@ -61,8 +63,37 @@ has_unreplicated_folder(const struct service_spec *s, const struct holdings *h)
 	return h->nodes.count > 1 && writes_to_project(s);
 }
 
+static bool
+has_port_behind_firewall(const struct service_spec *s, const struct holdings *h)
+{
+	(void)h;
+	for (uint32_t i = 0;
+	     s->endpoint != NULL && i < s->endpoint->ports.count; i++)
+		if (port_obeys_firewall(&s->endpoint->ports.v[i]))
+			return true;
+	return false;
+}
+
+static bool
+has_read_only_socket(const struct service_spec *s, const struct holdings *h)
+{
+	(void)h;
+	return socket_is_mounted_read_only(s->task.container);
+}
+
 /* Each release begins with an empty table. */
 const struct release_change release_changes[] = {
+	{ "new published ports obey the hosts' firewalls; the ports that were "
+	  "open before the upgrade still bypass them, as \"swarm info\" shows",
+	  "after the upgrade, open the ports that you need in each firewall, "
+	  "then run: swarm update --firewall-bypass \"\"",
+	  has_port_behind_firewall, false },
+	{ "a read-only mount of the API socket only reads; the services that "
+	  "had one before the upgrade keep the whole API, as \"swarm info\" "
+	  "shows",
+	  "after the upgrade, give those that write the label " LABEL_SOCKET
+	  "=" SOCKET_OWN ", then run: swarm update --socket-writers \"\"",
+	  has_read_only_socket, false },
 	{ "a deployment is rejected if its restore point does not fit, and a "
 	  "host's disk is nearly full",
 	  "free disk space, or deploy with --accept data:restore-point",

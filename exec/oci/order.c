@@ -89,6 +89,7 @@ static const struct field order_fields[] = {
 	F(O, keeps_volumes, 23, FIELD_BOOL),
 	F(O, keeps_unnamed, 90, FIELD_BOOL),
 	FT(O, holds, 24, FIELD_LIST, &hold_type),
+	F(O, is_socket_writer, 106, FIELD_BOOL),
 	F(O, system, 70, FIELD_STRING),
 	FT(O, policy, 40, FIELD_PTR, &host_policy_type),
 	F(O, cdi_folders, 41, FIELD_STRINGS),

@@ -58,8 +58,9 @@ struct order {
 	/* The volumes that the image declares stay when the container is
 	 * removed: it belongs to no service. */
 	bool keeps_volumes;
-	bool keeps_unnamed; /* as in struct task */
-	const char *system; /* as in struct task */
+	bool keeps_unnamed;    /* as in struct task */
+	bool is_socket_writer; /* see socket_rights_of() */
+	const char *system;    /* as in struct task */
 	struct holds holds;
 	struct host_policy *policy; /* NULL: everything is allowed */
 	struct strings cdi_folders;

@@ -72,6 +72,19 @@ api_socket_wanted(const struct mount *m, const struct order *o, const char *run)
 	       gets_own;
 }
 
+const char *
+api_socket_name(const struct container_spec *c, enum socket_rights rights,
+		struct arena *a)
+{
+	const bool has_cluster = str_eq(kvs_get(&c->labels, LABEL_SOCKET_SCOPE),
+					SOCKET_SCOPE_CLUSTER);
+
+	return arena_printf(a, "%s%s%s",
+			    rights == SOCKET_READS_LOGS ? API_LOGS_DIR "/" : "",
+			    rights != SOCKET_WRITES ? API_READ_PREFIX : "",
+			    has_cluster ? API_CLUSTER_NAME : API_SOCKET_NAME);
+}
+
 /* Clients that are not root need the group, as with Docker. */
 static void
 share_group(const char *path, const char *run)
@@ -95,6 +108,8 @@ api_socket_make(const char *dir, const char *name, const char *run,
 		socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	struct sockaddr_un sa = { .sun_family = AF_UNIX };
 
+	if (at >= 0 && str_starts(name, API_LOGS_DIR "/"))
+		(void)mkdirat(at, API_LOGS_DIR, 0755); /* or bind() fails */
 	/* DIR may be longer than sun_path. */
 	snprintf(sa.sun_path, sizeof(sa.sun_path), "/proc/self/fd/%d/%s", at,
 		 name);
@@ -127,6 +142,7 @@ api_socket_kind_of(int fd)
 					       name, API_READ_PREFIX) };
 	uint64_t op = 0;
 
+	ret.reads_logs = strstr(sa.sun_path, "/" API_LOGS_DIR "/") != NULL;
 	name += ret.only_reads ? strlen(API_READ_PREFIX) : 0;
 	ret.has_cluster = str_eq(name, API_CLUSTER_NAME);
 	if (ret.has_cluster || str_eq(name, API_SOCKET_NAME))

@@ -16,12 +16,16 @@
 #include "core/base/err.h"
 #include "core/model/objects.h"
 #include "core/protocol/op.h"
+#include "core/protocol/socket_scope.h"
 
 #define API_SOCKET_NAME "docker.sock"
 /* The same with LABEL_SOCKET_SCOPE (core/protocol/socket_scope.h). */
 #define API_CLUSTER_NAME "cluster.sock"
 /* Before one of those two, for SOCKET_READ. */
 #define API_READ_PREFIX "read."
+/* The directory of such a socket that also reads logs. Release 0.7.0 ignores
+ * the directory, so the socket still reads after a rollback. */
+#define API_LOGS_DIR "with-logs"
 /* The same for mounts of OVERVIEW_SOURCE (core/protocol/overview.h), on which
  * the daemon answers one request only. */
 #define API_OVERVIEW_NAME "overview.sock"
@@ -35,6 +39,9 @@ struct order;
 bool api_socket_wanted(const struct mount *m, const struct order *o,
 		       const char *run);
 
+/* Returns the name of the container's socket with these rights, in a. */
+const char *api_socket_name(const struct container_spec *c,
+			    enum socket_rights rights, struct arena *a);
 /* Listens on one of these names in dir. The file gets the group of
  * RUN/swarm.sock. Returns the descriptor. */
 int api_socket_make(const char *dir, const char *name, const char *run,
@@ -42,7 +49,7 @@ int api_socket_make(const char *dir, const char *name, const char *run,
 /* The rights of a connection, by the name of its socket. */
 struct api_socket_kind {
 	enum op only; /* 0: all operations */
-	bool only_reads, has_cluster;
+	bool only_reads, reads_logs, has_cluster;
 };
 struct api_socket_kind api_socket_kind_of(int fd);
 

@@ -276,20 +276,14 @@ give_socket(struct work *w, const char *name, const char **ret_source,
 }
 
 static int
-give_api(struct work *w, const char **ret_source, struct err *e)
+give_api(struct work *w, uint32_t at, struct err *e)
 {
-	const struct kvs *labels = &w->order.spec.container->labels;
-	const char *name =
-		arena_printf(&w->arena, "%s%s",
-			     str_eq(kvs_get(labels, LABEL_SOCKET), SOCKET_READ)
-				     ? API_READ_PREFIX
-				     : "",
-			     str_eq(kvs_get(labels, LABEL_SOCKET_SCOPE),
-				    SOCKET_SCOPE_CLUSTER)
-				     ? API_CLUSTER_NAME
-				     : API_SOCKET_NAME);
+	const struct container_spec *c = w->order.spec.container;
+	const enum socket_rights rights = socket_rights_of(
+		c, &c->mounts.v[at], w->order.is_socket_writer);
 
-	return give_socket(w, name, ret_source, e);
+	return give_socket(w, api_socket_name(c, rights, &w->arena),
+			   &w->sources[at], e);
 }
 
 /* After a power cut, a folder that is gone would count as lost. */
@@ -354,7 +348,7 @@ check_binds(struct work *w, struct err *e)
 			r = prepare_system_mount(w, i, e);
 		else if (api_socket_wanted(&c->mounts.v[i], &w->order,
 					   w->p->run))
-			r = give_api(w, &w->sources[i], e);
+			r = give_api(w, i, e);
 		else if (c->mounts.v[i].type == MOUNT_BIND &&
 			 str_eq(c->mounts.v[i].source, OVERVIEW_SOURCE))
 			r = give_socket(w, API_OVERVIEW_NAME, &w->sources[i],

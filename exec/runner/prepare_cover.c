@@ -22,20 +22,23 @@
 
 /* A container that has another socket of ours gets an empty folder. */
 static int
-make_cover(struct work *w, const char *dir, struct err *e)
+make_cover(struct work *w, const char *dir, enum socket_rights rights,
+	   struct err *e)
 {
-	static const char *const names[] = { API_READ_PREFIX API_SOCKET_NAME,
-					     API_READ_PREFIX API_CLUSTER_NAME };
+	const struct container_spec *c = w->order.spec.container;
 	const int r = fs_mkdirs(dir, 0755, e);
 
 	if (r < 0)
 		return r;
 	if (w->api_fd < 0)
-		w->api_fd = api_socket_make(w->p->dir, names[0], w->p->run, e);
-	for (size_t i = 0; i < ARRAY_LEN(names); i++) /* at most one exists */
-		(void)!link(
-			arena_printf(&w->arena, "%s/%s", w->p->dir, names[i]),
-			arena_printf(&w->arena, "%s" SOCKET, dir));
+		w->api_fd = api_socket_make(
+			w->p->dir, api_socket_name(c, rights, &w->arena),
+			w->p->run, e);
+	/* At most one of these exists. */
+	for (enum socket_rights x = SOCKET_READS; x < SOCKET_WRITES; x++)
+		(void)!link(arena_printf(&w->arena, "%s/%s", w->p->dir,
+					 api_socket_name(c, x, &w->arena)),
+			    arena_printf(&w->arena, "%s" SOCKET, dir));
 	return w->api_fd < 0 ? w->api_fd : 0;
 }
 
@@ -90,8 +93,9 @@ cover(struct work *w, uint32_t at, const char *run, struct err *e)
 	const struct mount m = c->mounts.v[at];
 	const char *source = str_or(w->sources[at], str_or(m.source, ""));
 	const char *dir = arena_printf(a, "%s/cover", w->p->dir);
-	const bool only_reads =
-		str_eq(kvs_get(&c->labels, LABEL_SOCKET), SOCKET_READ);
+	const enum socket_rights rights =
+		socket_rights_of(c, &m, w->order.is_socket_writer);
+	const bool only_reads = rights != SOCKET_WRITES;
 	const char *tail =
 		*source == '/' ? run_within(source, run, &m, a) : NULL;
 
@@ -118,14 +122,16 @@ cover(struct work *w, uint32_t at, const char *run, struct err *e)
 		w->sources[at] = arena_printf(a, "%s" SOCKET, dir);
 	else
 		return 0;
-	return make_cover(w, dir, e);
+	return make_cover(w, dir, tail != NULL ? SOCKET_READS : rights, e);
 }
 
 int
 prepare_covers(struct work *w, struct err *e)
 {
 	const struct container_spec *c = w->order.spec.container;
-	const uint32_t count = socket_is_meant(c) ? 0 : c->mounts.count;
+	const uint32_t count = socket_is_meant(c, w->order.is_socket_writer)
+				       ? 0
+				       : c->mounts.count;
 	char run[PATH_MAX];
 	int r = 0;
 

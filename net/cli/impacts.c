@@ -32,10 +32,11 @@ int
 accept_check(const char *value, struct err *e)
 {
 	owned(arena_fini) struct arena a = { 0 };
+	const char *word = arena_strndup(&a, value, strcspn(value, ":,"));
 
-	if (accept_is_file_choice(value) ||
-	    enum_from_name(&impact_kind_names,
-			   arena_strndup(&a, value, strcspn(value, ":,"))) > 0)
+	if (accept_is_file_choice(value) || str_eq(word, IMPACT_TOPIC_PORT) ||
+	    str_eq(word, IMPACT_TOPIC_SOCKET) ||
+	    enum_from_name(&impact_kind_names, word) > 0)
 		return 0;
 	return err_set(e, -EINVAL,
 		       "use the name that the error message shows, such as "

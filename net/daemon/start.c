@@ -112,7 +112,8 @@ on_client(void *ctx, int fd)
 					    kind.only_reads ? USER_READER : 0,
 					    kind.has_cluster
 						    ? SOCKET_SCOPE_CLUSTER "=1"
-						    : NULL };
+						    : NULL,
+					    kind.reads_logs };
 
 	http_server_take(d->http, fd, &access);
 }

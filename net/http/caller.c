@@ -11,6 +11,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/str.h"
+#include "core/model/team/user.h"
 #include "core/protocol/action.h"
 #include "core/protocol/user_keys.h"
 #include "exec/os/fs.h"
@@ -99,6 +100,16 @@ identify_passed_on(struct request *r)
 	r->source = str_or(r->params.caller_source, "");
 }
 
+/* The role travels with a request to the node that has the log. */
+static int
+role_for(const struct http_access *access, enum op op)
+{
+	const bool is_log = op == OP_CONTAINER_LOGS || op == OP_TASK_LOGS ||
+			    op == OP_SERVICE_LOGS;
+
+	return access->reads_logs && is_log ? USER_VIEWER : access->role;
+}
+
 /* Docker's client has several connections, so a user is one caller. */
 void
 caller_identify(const struct caller *c, struct arena *a, struct request *r)
@@ -110,7 +121,7 @@ caller_identify(const struct caller *c, struct arena *a, struct request *r)
 			[HTTP_FROM_TCP] = { "remote", "tcp" } };
 	const enum http_origin origin = c->access->origin;
 
-	r->role = c->access->role;
+	r->role = role_for(c->access, r->op);
 	if (origin == HTTP_FROM_SSH) {
 		r->user_id = c->user->id;
 		r->source = arena_printf(a, "ssh %s", c->user->address);

@@ -271,11 +271,14 @@ http_server_take(struct http_server *s, int fd,
 	const bool is_limited =
 		is_user || access->only != 0 || access->role != 0;
 	uint32_t *count = is_user ? &s->user_count : &s->guest_count;
+	uint32_t max = is_user ? HTTP_USERS_MAX : HTTP_GUESTS_MAX;
 	struct conn *c;
 
-	if ((is_limited &&
-	     *count >= (is_user ? HTTP_USERS_MAX : HTTP_GUESTS_MAX)) ||
-	    !room_for_conn(s)) {
+	if (access->reads_logs) {
+		count = &s->log_reader_count;
+		max = HTTP_LOG_READERS_MAX;
+	}
+	if ((is_limited && *count >= max) || !room_for_conn(s)) {
 		close(fd);
 		return;
 	}

@@ -22,6 +22,8 @@ struct http_server;
 /* Of containers with a limited socket, and of users. The rest is for admins. */
 #define HTTP_GUESTS_MAX 64
 #define HTTP_USERS_MAX 512
+/* Of containers that may read logs, which open a stream for each container. */
+#define HTTP_LOG_READERS_MAX 384
 #define HTTP_BODIES_MIB 16
 /* Of all requests together. */
 #define HTTP_BODIES_MAX (HTTP_BODIES_MIB * 1048576)
@@ -42,6 +44,7 @@ struct http_access {
 	int role;     /* enum user_role; 0: admin, or that of its user */
 	/* Parameters of each request, "a=1"; borrowed for ever, or NULL. */
 	const char *form;
+	bool reads_logs; /* although its role is USER_READER */
 };
 
 struct http_server_config {

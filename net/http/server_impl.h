@@ -99,6 +99,7 @@ struct http_server {
 	struct list answered; /* responses to send at the end of the turn */
 	struct conn *slots[HTTP_CLIENTS_MAX];
 	uint32_t conn_count, stream_count, guest_count, user_count;
+	uint32_t log_reader_count;
 	size_t body_bytes; /* of all connections */
 	uint64_t request_count;
 	char *stage; /* STAGE_MAX bytes */

@@ -87,8 +87,10 @@ is_accepted(const struct assessment *w, const char *name)
 struct strings
 impact_accept_all(struct arena *a)
 {
-	static const char *const kinds[] = { "data", "others", "work",
-					     "value" };
+	static const char *const kinds[] = {
+		"data",	 "others",	    "work",
+		"value", IMPACT_TOPIC_PORT, IMPACT_TOPIC_SOCKET
+	};
 
 	return (struct strings){ arena_dup(a, kinds, sizeof(kinds)),
 				 ARRAY_LEN(kinds) };

@@ -354,10 +354,12 @@ refuse_role(const struct request *r, struct err *e)
 	const char *action = op_action(r->op);
 
 	if (r->role == USER_READER)
-		return DENY(e, 403,
-			    "this socket is read-only, because of the label "
-			    "swarm.socket=read: \"%s\" is not allowed",
-			    action);
+		return DENY(
+			e, 403,
+			"this socket is read-only, so \"%s\" is not allowed: "
+			"for the whole API, give the container the label "
+			"swarm.socket=swarm",
+			action);
 	return DENY(e, 403, "%s is a %s, and \"%s\" is only for %s", r->login,
 		    enum_name(&user_role_names, r->role), action,
 		    op_least_role(r->op) == USER_ADMIN

@@ -7,6 +7,7 @@
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/feature.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
@@ -192,6 +193,8 @@ control_data_warnings(struct control *c)
 	    service_replicas(s->previous_spec) < stay_replicas(s))
 		warn_of_replicas(&v, s, c->a, &all);
 	homes_view_end(&v, NULL);
+	feature_each (f, warn_of_service)
+		(*f)->warn_of_service(c->env, s, c->a, &all);
 	strings_json(&w, &all);
 	control_reply_text(c, "\n");
 }

@@ -14,7 +14,6 @@
 #include "net/cli/compose/up.h"
 #include "net/cli/service/edit.h"
 #include "net/cli/service/text.h"
-#include "net/cli/stack/exposure.h"
 
 static void
 append(struct doc *service, const char *key, struct doc member, struct arena *a)
@@ -121,23 +120,13 @@ static int
 read_options(struct verb *v, struct stack_service s, struct arena *a,
 	     struct one_off_options *ret)
 {
-	struct endpoint_spec endpoint = { 0 };
-
 	*ret = (struct one_off_options){
 		edit_pairs(flag_list(v->p, "label"), a),
 		.uses_aliases = flag_bool(v->p, "use-aliases"),
 		.is_transient =
 			flag_bool(v->p, "rm") && flag_bool(v->p, "detach"),
 	};
-	if (read_ports(v, &s.spec, a, ret) < 0)
-		return -EINVAL;
-	endpoint.ports.v = ret->ports.v;
-	endpoint.ports.count = ret->ports.count;
-	s.spec.endpoint = &endpoint;
-	return exposure_confirm(
-		v->cli, v->options.only,
-		&(struct stack){ .name = v->name, .services = { &s, 1 } },
-		&v->e);
+	return read_ports(v, &s.spec, a, ret);
 }
 
 /* Returns NULL unless this computer is a node. */

@@ -13,7 +13,6 @@
 #include "net/cli/service/image.h"
 #include "net/cli/service/release.h"
 #include "net/cli/stack/encrypted.h"
-#include "net/cli/stack/exposure.h"
 #include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/follow.h"
 #include "net/cli/stack/stack.h"
@@ -269,8 +268,6 @@ attempt(struct cli *cli, struct submission *s,
 			?: stack_check_name(f->stack.name, e);
 
 	s->files = f;
-	if (r == 0 && earlier == NULL && !o->dry_run && o->confirms_ports)
-		r = exposure_confirm(cli, o->only, &f->stack, e);
 	if (r == 0 && earlier != NULL && o->builds)
 		builds = !reuse_builds(earlier, f, &s->arena);
 	r = r ?: stack_prepare_images(cli, builds, f, &s->arena, e);

@@ -28,7 +28,6 @@ static const struct stack_options of_compose = {
 	.is_strict = true,
 	.has_name_flag = true,
 	.has_summary = true,
-	.confirms_ports = true,
 	.allows_orphans = true,
 	.keeps_file_owners = true,
 	.knows_profiles = true,

@@ -25,7 +25,6 @@ struct stack_options {
 	bool has_summary;    /* a deployment ends with the stack's risks */
 	/* It lists where tasks are tied to their data, and the routes. */
 	bool lists_details;
-	bool confirms_ports;	/* before it opens one to the Internet */
 	bool allows_orphans;	/* of a stack from the same directory */
 	bool keeps_file_owners; /* of secrets and configs; see contents.h */
 	/* These have the same names in core/compose/compose.h and site.h. */

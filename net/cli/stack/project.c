@@ -8,7 +8,6 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/rows.h"
-#include "net/cli/stack/exposure.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
@@ -45,6 +44,7 @@ project_put_risks(struct cli *cli, const json_t *risks)
 		{ "IfHostDies", "If a host dies" },
 		{ "IfVersionIsBad", "If this version is bad" },
 		{ "IfAllHostsAreLost", "If all hosts are lost" },
+		{ "OpenToTheInternet", "Open to the Internet" },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -88,7 +88,6 @@ poll_risks(struct wait *w, struct err *e)
 				     text_at(sites, i)));
 	fputs("\n\n", cli->out);
 	project_put_risks(cli, risks);
-	exposure_print(cli, stack, TITLE_WIDTH);
 	return CLI_OK;
 }
 

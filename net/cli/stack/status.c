@@ -7,7 +7,6 @@
 #include "core/base/str.h"
 #include "net/cli/cluster/problems.h"
 #include "net/cli/format.h"
-#include "net/cli/stack/exposure.h"
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -197,7 +196,6 @@ put_text(struct cli *cli, const struct parsed *p, const struct status *s)
 	if (s->stack != NULL) {
 		put_details(cli, only_application(s));
 		project_put_risks(cli, s->risks);
-		exposure_print(cli, s->stack, TITLE_WIDTH);
 	}
 	if (*advice != '\0')
 		cli_put(cli->out, arena_printf(&cli->arena, "%s\n\n", advice));

@@ -5,6 +5,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/port.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/text.h"
 #include "core/protocol/volume/unnamed.h"
@@ -51,7 +52,7 @@ void
 warnings_print(struct cli *cli, const struct service *s,
 	       const struct strings *said)
 {
-	if (has_mounts(&s->spec) ||
+	if (has_mounts(&s->spec) || endpoint_has_ports(s->spec.endpoint) ||
 	    behavior_has(&s->spec.labels, BEHAVIOR_REPORTS_UNSAVED_FILES))
 		warnings_print_by_id(cli, s->head.id, said);
 }

@@ -232,8 +232,10 @@ def test_compose_asks_once_before_it_opens_a_port():
         write("'6379:80'")
         said = laptop.type(up, 1)
         check(not a.swarm("service", "ls", "-q"), "something was deployed")
-        local, everywhere = (line.split("  #")[0][4:] for line in said.splitlines()
-                             if line.startswith("  - "))
+        check_in("127.0.0.1:6379:80", said)
+        check_in("x-allow", said)
+        check_in("--accept port:shop_db:6379/tcp", laptop.type("swarm up", 1))
+        local, everywhere = "'127.0.0.1:6379:80'", "{target: 80, published: 6379, x-allow: [0.0.0.0/0]}"
         write(local, "'80:80'")
         check_in("Open to the Internet    80/tcp (db)\n", laptop.type(up))
         check(not net.reaches(None, a.ip, 6379), "the port is open")

@@ -113,7 +113,7 @@ services:
   proxy:
     image: swarm/whoami
     restart: always
-    volumes: ["/var/run/docker.sock:/docker.sock"]
+    volumes: ["/var/run/docker.sock:/docker.sock:ro"]
   web:
     image: swarm/whoami
     labels: {route: web}

@@ -17,8 +17,8 @@ ON_WORKER = {"placement": {"constraints": ["node.role==worker"]}}
 
 def reader(program, *args, **more):
     return {"image": "localhost/libraries:1", "entrypoint": ["/program", *args],
-            "labels": {"swarm.socket": "read"}, "stop_grace_period": "0s",
-            "volumes": ["/var/run/docker.sock:/var/run/docker.sock", program + ":/program:ro"],
+            "labels": {}, "stop_grace_period": "0s",
+            "volumes": ["/var/run/docker.sock:/var/run/docker.sock:ro", program + ":/program:ro"],
             "deploy": {"placement": {"constraints": ["node.role==manager"]}}, **more}
 
 
@@ -100,15 +100,50 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
                  "folder": (f"{run}:/m:ro", read, "/m/swarm.sock", 403),
                  "file": (f"{run}/swarm.sock:/m", read, "/m", 403),
                  "named": (f"{run}/swarm.sock:/m", {}, "/m", 200),
-                 "meant": (f"{m.dir}:/m:ro", full, "/m/run/swarm.sock", 200)}
-        c.deploy({"services": {name: service(volumes=[x[0]], labels=x[1]) for name, x in cases.items()}})
+                 "meant": (f"{m.dir}:/m:ro", full, "/m/run/swarm.sock", 200),
+                 "ro": ("/var/run/docker.sock:/m:ro", {}, "/m", 403),
+                 "ro-file": (f"{run}/swarm.sock:/m:ro", {}, "/m", 403),
+                 "ro-folder": (f"{run}:/m:ro", {}, "/m/swarm.sock", 403),
+                 "ro-meant": ("/run/docker.sock:/m:ro", full, "/m", 200),
+                 "beside": (f"/run/docker.sock:/s:ro {m.dir}:/m:ro", {}, "/m/run/swarm.sock", 403)}
+        c.deploy({"services": {name: service(volumes=x[0].split(), labels=x[1]) for name, x in cases.items()}})
         for name, (_, _, path, status) in cases.items():
             check(status_at(m, "shop_" + name, path, "/swarm") == status, name)
             check(status_at(m, "shop_" + name, path, "/services") == 200, name)
+        logs = f"/containers/{m.live('shop_root')[0]['Status']['ContainerStatus']['ContainerID']}/logs?stdout=1"
+        for name, request, status in (("ro", logs, 200), ("ro-file", "/services/shop_root/logs?stdout=1", 200),
+                                      ("file", logs, 403), ("ro", "/swarm/unlockkey", 403),
+                                      ("ro", "/secrets", 403), ("ro", "/configs", 403)):
+            check(status_at(m, "shop_" + name, "/m", request) == status, f"{name}: {request}")
         for wrong in ({"deploy": {"labels": read}}, {"labels": {"swarm.socket": "ro"}},
                       {"labels": {"swarm.soket": "read"}}, {"labels": {"swarm.alow.80": "10.0.0.0/8"}}):
             check_in("would not restrict access", c.deploy({"services": {"a": service(**wrong)}}, "new", ok=False))
         check_in("would not restrict access", m.swarm("run", "-l", "swarm.socket=ro", IMAGE, "true", ok=False))
+
+
+@long
+def test_a_log_viewer_reads_other_hosts_but_no_credentials():
+    def get(request):
+        http = Unix(f"/proc/{pid}/root/s")
+        http.request("GET", request)
+        answer = http.getresponse()
+        text = answer.read().decode(errors="replace")
+        http.close()
+        check(answer.status == 200, f"{request}: {text}")
+        return text
+
+    with Team(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        c.deploy({"services": {"web": service("echo a-line; exec sleep 1d # a-password",
+                                              environment=["KEY=a-password"], deploy=ON_WORKER)}})
+        viewer = m.swarm("run", "-d", "-l", "swarm.socket-scope=cluster", "--constraint", "node.role==manager",
+                         "-v", "/var/run/docker.sock:/s:ro", IMAGE, "sleep", "1d").strip()
+        pid = m.outer_pid(int(m.swarm("inspect", "-f", "{{.State.Pid}}", viewer)))
+        web = m.live("shop_web")[0]["Status"]["ContainerStatus"]["ContainerID"]
+        check_in("a-line", get(f"/containers/{web}/logs?stdout=1"))
+        for request in ("/info", "/containers/json?all=1", f"/containers/{web}/json", "/services", "/tasks",
+                        "/nodes", f"/containers/{web}/stats?stream=0"):
+            check(not any(word in get(request) for word in ("a-password", "SWMTKN")), request)
 
 
 def service_with_the_socket_label(c):
