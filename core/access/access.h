@@ -1,8 +1,8 @@
 /*
  * access.h - who can reach a published port, and which containers write through
  * a read-only mount of the API socket. The leader sends each node the
- * exceptions (core/model/access.h), and the node stores them, so that they also
- * hold after a boot without a leader.
+ * exceptions (core/model/proxy/access.h), and the node stores them, so that
+ * they also hold after a boot without a leader.
  *
  * A Compose project is not asked about its ports while no host has a public
  * address (core/api/impact/exposure.h). Such a port is unconfirmed. If a public
@@ -14,7 +14,7 @@
 #define CORE_ACCESS_ACCESS_H
 
 #include "core/manager/feature.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 
 extern const struct feature access_feature;
 

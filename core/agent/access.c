@@ -1,6 +1,6 @@
-/* access.c - applies the leader's exceptions (core/model/access.h) to the ports
- * and sockets of this node. */
-#include "core/model/access.h"
+/* access.c - applies the leader's exceptions (core/model/proxy/access.h) to the
+ * ports and sockets of this node. */
+#include "core/model/proxy/access.h"
 
 #include "core/agent/agent_impl.h"
 #include "core/base/str.h"

@@ -12,7 +12,7 @@
 #include "core/manager/feature.h"
 #include "core/manager/traffic.h"
 #include "core/manager/validate/external_ca.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/host/encryption.h"
 #include "core/model/log_limits.h"
 #include "core/model/naming.h"

@@ -10,7 +10,7 @@
 #include "core/manager/ca.h"
 #include "core/api/control_impl.h"
 #include "core/manager/traffic.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/naming.h"
 #include "core/protocol/registry.h"

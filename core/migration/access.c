@@ -1,9 +1,10 @@
 /*
  * access.c - before 0.8.0, a published port bypassed the host's firewall, and a
  * read-only mount of the API socket gave the whole API. A site may depend on
- * either, so the cluster keeps both for what uses them (core/model/access.h).
+ * either, so the cluster keeps both for what uses them
+ * (core/model/proxy/access.h).
  */
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"

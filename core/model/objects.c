@@ -8,7 +8,7 @@
 #include "core/model/objects.h"
 
 #include "core/codec/fields.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/stack/renewal.h"
 #include "core/model/evidence.h"
 #include "core/model/proxy/proxy.h"

@@ -1,7 +1,7 @@
 /* objects_cluster.c - the tables of cluster and networks; see objects.c. */
 #include "core/codec/fields.h"
 #include "core/codec/release.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/backup_job.h"
 #include "core/model/system_image.h"
 #include "core/model/objects.h"

@@ -9,7 +9,7 @@
 #ifndef CORE_MODEL_SETTINGS_TABLE_H
 #define CORE_MODEL_SETTINGS_TABLE_H
 
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/backup_policy.h"
 #include "core/model/cert_labels.h"
 #include "core/model/drill.h"

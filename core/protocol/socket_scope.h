@@ -28,7 +28,7 @@ enum socket_rights {
 };
 
 /* Returns what c may do through m, a mount of the socket or of its directory. A
- * writer is in the list LABEL_SOCKET_WRITERS (core/model/access.h). */
+ * writer is in the list LABEL_SOCKET_WRITERS (core/model/proxy/access.h). */
 enum socket_rights socket_rights_of(const struct container_spec *c,
 				    const struct mount *m, bool is_writer);
 /* Returns whether the container is clearly meant to have the whole API. Other

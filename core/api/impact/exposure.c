@@ -5,7 +5,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/scheduler/constraint.h"
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 #include "core/model/host/encryption.h"
 #include "core/model/naming.h"
 #include "core/model/port.h"

@@ -78,7 +78,7 @@ def go_through_the_last_release(c):
     check_in("swarm upgrade finish", said)
     m.swarm("upgrade", "finish", "--accept-changes")
     upgrade(c, SWARM)
-    m.swarm("upgrade", "finish")
+    m.swarm("upgrade", "finish", "--accept-changes")
 
 
 @long

@@ -37,13 +37,14 @@ def upgrade_under_load(kind):
         storm.sql("insert into t values (-1)")
         m.swarm("stack", "point", "create", "shop")
         said = m.swarm("upgrade", "--dry-run", SWARM)
-        check("Concerns" not in said, said)
+        check_in("--firewall-bypass", said)  # its database publishes a port
+        check(said.count("Concerns") == 1, said)
         wait_for("the site answers", visitor.look)
         tasks = [t["ID"] for name in ("shop_db", "shop_web") for t in m.live(name)]
         writer.pause_s = visitor.pause_s = 0.02
         with writer, visitor:
             for word, is_old in (SWARM, False), ("rollback", True), (SWARM, False), ("finish", False):
-                m.swarm("upgrade", word, timeout=600)
+                m.swarm("upgrade", word, *["--accept-changes"] * (not is_old), timeout=600)
                 check([v == releases.LAST for v in versions(m)] == [is_old] * 4, (word, versions(m)))
                 count = len(writer.seen)
                 wait_for("more rows", lambda count=count: len(writer.seen) > count + 20)

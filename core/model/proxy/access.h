@@ -6,8 +6,8 @@
  * 0 stands for the ports that a host chooses. An entry for a socket is "NAME".
  * NAME is a service, or a container without a service.
  */
-#ifndef CORE_MODEL_ACCESS_H
-#define CORE_MODEL_ACCESS_H
+#ifndef CORE_MODEL_PROXY_ACCESS_H
+#define CORE_MODEL_PROXY_ACCESS_H
 
 #include "core/model/objects.h"
 

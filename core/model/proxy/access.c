@@ -1,5 +1,5 @@
 /* access.c - see access.h. */
-#include "core/model/access.h"
+#include "core/model/proxy/access.h"
 
 #include <errno.h>
 #include <stdlib.h>
