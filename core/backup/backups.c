@@ -31,6 +31,13 @@ has_open_job(const struct state *s)
 	return false;
 }
 
+static bool
+may_have_data(const struct task *t)
+{
+	return t->standalone != NULL || (t->spec.container != NULL &&
+					 t->spec.container->mounts.count > 0);
+}
+
 /* Jobs and series decide on the tasks and the orders of volumes, too. */
 static bool
 backups_changed(struct controllers *m, const struct change *c)
@@ -40,7 +47,9 @@ backups_changed(struct controllers *m, const struct change *c)
 	if (c->type == OBJECT_BACKUP_JOB || c->type == OBJECT_SERIES)
 		m->homes.due = true;
 	if (c->type == OBJECT_TASK)
-		return has_open_job(m->state);
+		return has_open_job(m->state) ||
+		       (backups_target(m->state) != NULL &&
+			may_have_data(c->after ?: c->before));
 	/* Any other object may name an image. */
 	return c->type != OBJECT_RECEIPT && backups_target(m->state) != NULL;
 }
@@ -89,7 +98,7 @@ is_being_restored(const struct state *state, const char *image)
 		const struct backup_series *x = all.v[i];
 
 		if (x->of.kind == BACKUP_OF_IMAGE && x->is_lost &&
-		    x->failures == 0)
+		    x->failures == 0 && !x->tries_registry)
 			return true;
 	}
 	return false;

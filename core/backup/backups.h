@@ -1,9 +1,9 @@
 /*
  * backups.h - the leader's controller of backups. It keeps a series for
- * everything that must be backed up (series.c), starts jobs when they are due
- * (due.c), and takes each through its phases (jobs.c, capture.c, restore.c).
- * restic runs as a system task (restic.c), and its findings stay in the series
- * (evidence.c).
+ * everything that must be backed up (series.c, coverage.c, images.c), starts
+ * jobs when they are due (due.c), and takes each through its phases (jobs.c,
+ * capture.c, restore.c). restic runs as a system task (restic.c), and its
+ * findings stay in the series (evidence.c).
  *
  * It keeps nothing in memory. Queries for the volumes are in homes/backed_up.h.
  *
@@ -33,6 +33,40 @@ extern const struct checklist_item backup_checklist[];
 /* Returns whether the volume's own label, or its service's, says "off". */
 bool backups_are_declined(const struct volume_object *o);
 
+/* ---- coverage.c ---------------------------------------------------------- */
+
+/* Once there is a target, each volume in use has a schedule by default. */
+struct backup_policy series_volume_policy(struct homes_view *v,
+					  const struct volume_object *o);
+/* Returns whether a service or container that wants backups uses o. */
+bool coverage_is_used(struct homes_view *v, const struct volume_object *o);
+/* The same, but also true for an unused named volume that has files. */
+bool coverage_has_data(struct homes_view *v, const struct volume_object *o);
+/* Returns whether t is a running container that is meant to stay. */
+bool coverage_has_container(const struct task *t);
+/* These return the paths and volumes that cannot be backed up, and that no
+ * label excludes. */
+struct strings coverage_service_gaps(struct homes_view *v,
+				     const struct service *s);
+struct strings coverage_container_gaps(struct homes_view *v,
+				       const struct task *t);
+const char *coverage_gap_text(const struct strings *gaps, struct arena *a);
+/* Returns whether the cluster backs up all volumes by default. */
+bool coverage_is_promised(const struct state *state);
+
+/* ---- images.c ------------------------------------------------------------ */
+
+struct series_list {
+	const struct backup_series **v;
+	uint32_t count;
+};
+/* Returns NULL if the image of s has no series, as a built-in one. */
+const struct backup_series *series_of_image(struct homes_view *v,
+					    const struct service *s);
+/* Returns the series of all images that the object needs to run. */
+struct series_list series_of_images(struct homes_view *v,
+				    const struct object *o);
+
 /* ---- series.c ------------------------------------------------------------ */
 
 extern const struct backup_subject series_state;
@@ -40,9 +74,9 @@ extern const struct backup_subject series_state;
 /* Returns NULL if there is none. */
 const struct backup_series *series_get(const struct homes_view *v,
 				       const struct backup_subject *of);
-/* Returns NULL if the image of s needs no backup because a registry has it. */
-const struct backup_series *series_of_image(struct homes_view *v,
-					    const struct service *s);
+/* Returns whether a service, secret, config or deployment is newer than the
+ * last backup of the state. */
+bool series_state_is_outdated(const struct homes_view *v);
 /* Returns the volume's series, and creates it if necessary. */
 const struct backup_series *series_need(struct homes_view *v,
 					const struct volume_object *o);
@@ -50,8 +84,6 @@ const struct backup_series *series_need(struct homes_view *v,
 const char *series_repository(const char *name, struct arena *a);
 struct backup_policy series_policy(struct homes_view *v,
 				   const struct backup_subject *of);
-struct backup_policy series_volume_policy(struct homes_view *v,
-					  const struct volume_object *o);
 /* "volume data", "the cluster's state" */
 const char *series_word(const struct backup_subject *of, struct arena *a);
 /* Returns whether a restored cluster should restore this data: it has a backup,

@@ -96,6 +96,20 @@ void inquiry_begin(struct homes_view *v, uint64_t *rand_state,
 void inquiry_watch(struct job_turn *t);
 void inquiry_note(struct job_turn *t, const struct backup_facts *f);
 
+/* images.c */
+/* Adds the missing series of images, and puts all their names into used. */
+void series_add_images(struct homes_view *v, struct map *used);
+const char *series_image(const struct service *s, struct arena *a);
+bool series_is_restic(const struct state *state,
+		      const struct backup_subject *of);
+/* Returns a node that is up and can export the image, or NULL. */
+const struct node_object *series_image_node(const struct homes_view *v,
+					    const char *image);
+/* Returns whether j is a backup that has no such node. It delays no other. */
+bool series_job_awaits_image(const struct homes_view *v,
+			     const struct backup_job *j);
+void series_await_image(struct job_turn *t);
+
 /* series.c */
 void series_step(struct plan *p);
 /* The series of the cluster state and of lost volumes are always in focus. */
@@ -105,10 +119,8 @@ void series_note(struct job_turn *t);
 /* Compares images by name, too, because they all share one repository. */
 bool series_is_same(const struct backup_subject *x,
 		    const struct backup_subject *y);
-const char *series_image(const struct service *s, struct arena *a);
-/* Returns a node that is up and has loaded the image, or NULL. */
-const struct node_object *series_image_node(const struct homes_view *v,
-					    const char *image);
+const struct backup_series *series_find_or_add(struct homes_view *v,
+					       const struct backup_subject *of);
 /* Writes the SHA-256 of x and y, joined by a space, in hex. */
 void series_digest(const char *x, const char *y, char ret[DIGEST_LEN + 1]);
 

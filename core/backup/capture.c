@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/reason/old.h"
 #include "core/protocol/stack.h"
@@ -298,7 +299,8 @@ capture_step(struct job_turn *t)
 		jobs_advance(t);
 }
 
-/* A copy is kept for the next due time, which then copies only differences. */
+/* A copy is kept for the next due time, which then copies only differences. But
+ * services need the room more. */
 static bool
 is_needed(struct homes_view *v, const char *node_id,
 	  const struct volume_fact *f)
@@ -306,13 +308,15 @@ is_needed(struct homes_view *v, const char *node_id,
 	const struct volume_object *o = homes_get(v, OBJECT_VOLUME, f->id);
 	const struct backup_series *s =
 		o != NULL ? series_of_volume(v->state, o) : NULL;
+	const struct node_object *n = homes_node(v, node_id);
 
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
 		if (j->phase != BACKUP_ENDED && str_eq(j->of.volume_id, f->id))
 			return true;
 	return f->complete && s != NULL && s->scheduled_at != 0 &&
 	       backups_target(v->state) != NULL &&
-	       str_eq(o->node_id, node_id) &&
+	       str_eq(o->node_id, node_id) && n != NULL &&
+	       disk_level_of_volumes(&n->status) < DISK_NEARLY_FULL &&
 	       series_policy(v, &s->of).mode == BACKUP_PAUSE;
 }
 

@@ -78,7 +78,7 @@ is_missing_backups(const struct audit *au, struct unmet_item *ret)
 		unsaved.count == 1
 			? arena_printf(au->a, "swarm volume backup %s",
 				       shell_word_show(au->a, unsaved.v[0]))
-			: "swarm backup create --all";
+			: "swarm backup create";
 	return unsaved.count > 0;
 }
 

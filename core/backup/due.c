@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
 #include "core/codec/strings.h"
+#include "core/images/images.h"
 #include "core/manager/homes/cargo.h"
 #include "core/model/compose_names.h"
 #include "core/model/reason/reason.h"
@@ -63,6 +64,16 @@ images_are_rushing(const struct state *state)
 	return count >= RUSH_JOBS;
 }
 
+/* A user's schedule also decides when the first backup is made. */
+static bool
+starts_immediately(const struct state *state, const struct volume_object *o)
+{
+	const struct cluster *c = state_cluster(state);
+
+	return (protect_is_on(&o->labels) || !backup_has_label(c, o)) &&
+	       backup_policy_of(c, o).mode != BACKUP_STOP;
+}
+
 static int64_t
 first_missed(const struct homes_view *v, const struct backup_series *s,
 	     const char *schedule)
@@ -72,13 +83,14 @@ first_missed(const struct homes_view *v, const struct backup_series *s,
 
 	if (s->scheduled_at == 0)
 		return BACKUP_NEVER;
-	if (s->good_at == 0 && o != NULL && protect_is_on(&o->labels) &&
-	    backup_policy_of(state_cluster(v->state), o).mode != BACKUP_STOP)
+	if (s->good_at == 0 && o != NULL && starts_immediately(v->state, o))
 		return (int64_t)max_u64(past(v, s->scheduled_at),
 					past(v, o->head.created_at) +
 						FIRST_BACKUP_DELAY_NS);
+	/* A task may be about to pull the image. */
 	if (s->good_at == 0 && s->of.kind == BACKUP_OF_IMAGE &&
-	    images_are_rushing(v->state))
+	    (images_are_rushing(v->state) ||
+	     series_image_node(v, s->of.name) == NULL))
 		return past(v, s->scheduled_at) + FIRST_BACKUP_DELAY_NS;
 	if (s->good_at == 0 && s->of.kind != BACKUP_OF_VOLUME)
 		return past(v, s->scheduled_at);
@@ -151,8 +163,10 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	struct backup_policy p = series_policy(v, &s->of);
 	int64_t tried = past(v, s->tried_at), retry, next;
 
+	/* Before any backup, since services wait for it. Other restores need
+	 * restic. */
 	if (s->failures == 0 && s->is_lost)
-		return -1; /* before any backup, since services wait for it */
+		return series_is_restic(v->state, &s->of) ? -2 : -1;
 	if (s->failures == 0 && s->scheduled_at != 0 && p.mode != BACKUP_STOP &&
 	    series_is_unconfirmed(v->state, s) &&
 	    !series_is_of_other_data(v, s))
@@ -199,7 +213,8 @@ static bool
 is_queued(const struct backup_job *j, const struct backup_subject *of,
 	  const char *run)
 {
-	return j != NULL && j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
+	return j != NULL && j->verb == BACKUP_SAVE &&
+	       j->phase == BACKUP_QUEUED && str_eq(j->run, run) &&
 	       series_is_same(&j->of, of);
 }
 
@@ -385,7 +400,9 @@ has_to_wait(struct plan *p, const struct homes_view *v,
 	unsigned restores = 0;
 
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB) {
-		if (j->phase == BACKUP_ENDED || j->verb == BACKUP_LIST)
+		if (j->phase == BACKUP_ENDED || j->verb == BACKUP_LIST ||
+		    (series_job_awaits_image(v, j) &&
+		     !series_is_same(&j->of, &s->of)))
 			continue;
 		if (str_eq(j->of.repository, s->of.repository) ||
 		    (home != NULL && j->verb == BACKUP_SAVE &&
@@ -397,9 +414,9 @@ has_to_wait(struct plan *p, const struct homes_view *v,
 	return s->is_lost && restores >= RESTORES_MAX;
 }
 
-/* A volume or image that is unreachable or not created yet is not backed up.
- * Nothing is backed up before the cluster state, because the target may belong
- * to another cluster. */
+/* A volume or image that is unreachable, or a volume that is not created yet,
+ * is not backed up. Nothing is backed up before the cluster state, because the
+ * target may belong to another cluster. */
 static bool
 is_in_reach(const struct homes_view *v, const struct backup_series *s)
 {
@@ -412,7 +429,8 @@ is_in_reach(const struct homes_view *v, const struct backup_series *s)
 	if (state->good_at == 0)
 		return false;
 	if (s->of.kind == BACKUP_OF_IMAGE)
-		return series_image_node(v, s->of.name) != NULL;
+		return series_image_node(v, s->of.name) != NULL ||
+		       images_need_pull(v->m, s->of.name);
 	return o != NULL && o->state == VOLUME_THERE &&
 	       jobs_node_is_up(v, o->node_id);
 }

@@ -210,7 +210,7 @@ evidence_note(struct job_turn *t, const struct backup_facts *f)
 	jobs_edit(t)->is_partial = f->is_partial;
 	s = series_get(t->v, &t->j->of);
 	if (s != NULL && t->j->verb != BACKUP_SAVE &&
-	    s->of.kind != BACKUP_OF_IMAGE)
+	    (s->of.kind != BACKUP_OF_IMAGE || t->j->verifies))
 		note_absence(t, s, f);
 	if (s == NULL || (t->j->verb != BACKUP_SAVE && !f->is_damaged))
 		return;

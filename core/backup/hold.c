@@ -223,7 +223,7 @@ series_outlook(const struct control *c, const struct backup_series *s)
 	else if (s->of.kind == BACKUP_OF_IMAGE &&
 		 series_image_node(&v, s->of.name) == NULL)
 		text = "is NOT restored, because it was not backed up: load it "
-		       "again";
+		       "again, unless a registry has it";
 	else if (series_is_left(&v, s))
 		text = arena_printf(
 			c->a,
@@ -264,6 +264,8 @@ mark_lost(struct control *c)
 			s->is_lost = series_is_gone(&v, x);
 			s->new_home = s->restored_run = NULL;
 			s->failures = 0;
+			/* The registry may have been lost with the hosts. */
+			s->tries_registry = false;
 		}
 		inquiry_doubt(&v, c->env->rand_state, x);
 	}

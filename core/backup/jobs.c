@@ -153,9 +153,18 @@ goes_first(const struct backup_job *x, const struct backup_job *y)
 {
 	if (x->recovers != y->recovers)
 		return y->recovers;
+	if (x->head.made == y->head.made && x->verifies != y->verifies)
+		return y->verifies;
 	return x->head.made != y->head.made
 		       ? x->head.made < y->head.made
 		       : strcmp(x->head.id, y->head.id) < 0;
+}
+
+/* A list reads no data, so the deletion of old backups does not disturb it. */
+static bool
+only_lists(const struct backup_job *j)
+{
+	return j->verb == BACKUP_LIST && !j->verifies;
 }
 
 static bool
@@ -167,8 +176,7 @@ waits_for(const struct backup_job *j, const struct backup_job *other)
 				   : j->verb == BACKUP_SAVE &&
 					     str_eq(j->of.repository,
 						    other->of.repository);
-	if (other->phase >= BACKUP_ARRIVE || other->verb == BACKUP_LIST ||
-	    j->verb == BACKUP_LIST)
+	if (other->phase >= BACKUP_ARRIVE || only_lists(other) || only_lists(j))
 		return false;
 	if (str_eq(j->of.repository, other->of.repository))
 		return other->phase != BACKUP_QUEUED || goes_first(other, j);
@@ -212,11 +220,30 @@ awaits_first_state(const struct job_turn *t, const struct backup_job *other)
 	       series_is_new_to_target(t->v->state, s);
 }
 
+/* A backup without its image only delays the jobs that depend on it. */
+static bool
+may_pass(const struct job_turn *t, const struct backup_job *other)
+{
+	return t->j->of.kind == BACKUP_OF_IMAGE &&
+	       !(t->j->verifies && series_is_same(&t->j->of, &other->of)) &&
+	       series_job_awaits_image(t->v, other);
+}
+
+/* Images are restored one at a time anyway, beginning with that of restic. */
+static bool
+awaits_restic(const struct job_turn *t, const struct backup_job *other)
+{
+	return other->recovers && other->phase != BACKUP_ENDED &&
+	       t->j->of.kind != BACKUP_OF_IMAGE &&
+	       series_is_restic(t->v->state, &other->of);
+}
+
 static const char *
 obstacle(struct job_turn *t)
 {
 	state_each (struct backup_job, j, t->v->state, OBJECT_BACKUP_JOB)
-		if (waits_for(t->j, j) || awaits_first_state(t, j))
+		if ((waits_for(t->j, j) && !may_pass(t, j)) ||
+		    awaits_first_state(t, j) || awaits_restic(t, j))
 			return EARLIER;
 	if (t->o == NULL || t->j->verb == BACKUP_LIST)
 		return NULL;
@@ -316,6 +343,10 @@ begin(struct job_turn *t)
 
 	if (repeat_waits(t))
 		return;
+	if (series_job_awaits_image(t->v, t->j)) {
+		series_await_image(t);
+		return;
+	}
 	what = together_follow(t) ? obstacle(t) : "the first volume";
 	n = what == NULL ? choose_node(t) : NULL;
 	if (what != NULL)

@@ -231,6 +231,41 @@ find_backup_target_taken(const struct search *s, const void *object,
 	return true;
 }
 
+static bool
+find_service_gaps(const struct search *s, const void *object,
+		  struct problem *ret)
+{
+	const struct service *x = object;
+	struct strings gaps = { 0 };
+
+	if (coverage_is_promised(s->env->state))
+		gaps = coverage_service_gaps(s->homes, x);
+	if (gaps.count == 0)
+		return false;
+	ret->cause = coverage_gap_text(&gaps, s->a);
+	ret->remedy = "move the files to a named volume or into the project; "
+		      "or, if they need no backup by swarm, list their mount "
+		      "targets in the service's label " LABEL_EPHEMERAL;
+	return true;
+}
+
+static bool
+find_container_gaps(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	struct strings gaps = { 0 };
+
+	if (coverage_is_promised(s->env->state))
+		gaps = coverage_container_gaps(s->homes, object);
+	if (gaps.count == 0)
+		return false;
+	ret->cause = coverage_gap_text(&gaps, s->a);
+	ret->remedy = "move the files to a named volume; or, if they need no "
+		      "backup by swarm, create the container again with the "
+		      "label " LABEL_BACKUP "=off";
+	return true;
+}
+
 const struct finder backup_problems[] = {
 	{ 260, "restore-pending", OBJECT_SERIES, find_restore_pending },
 	{ 270, "backup-target-taken", OBJECT_SERIES, find_backup_target_taken },
@@ -241,6 +276,9 @@ const struct finder backup_problems[] = {
 	{ 310, "backup-of-other-data", OBJECT_SERIES,
 	  find_backup_of_other_data },
 	{ 320, "backup-failed", OBJECT_SERIES, find_backup_failed },
+	{ 322, "backup-incomplete", OBJECT_SERVICE, find_service_gaps },
+	{ 323, "container-backup-incomplete", OBJECT_TASK,
+	  find_container_gaps },
 	{ 0 },
 };
 

@@ -4,10 +4,8 @@
 
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
-#include "core/base/json.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
-#include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
@@ -25,7 +23,6 @@ struct job_request {
 	struct backup_request r;
 	const char *run;
 	const char *word; /* "volume data" */
-	struct strings warnings;
 };
 
 static bool
@@ -55,7 +52,7 @@ save_state(struct job_request *w)
 	state_each (struct backup_series, s, w->v.state, OBJECT_SERIES)
 		if (s->of.kind == BACKUP_OF_IMAGE && !s->is_lost &&
 		    (series_is_new_to_target(w->v.state, s) ||
-		     s->failures > 0 || s->known.is_damaged))
+		     s->failures > 0 || s->known.is_damaged || s->is_missing))
 			add_run(w, &s->of);
 	add_run(w, &series_state);
 }
@@ -88,57 +85,29 @@ save_volumes(struct job_request *w, struct err *e)
 				   w->word, str_or(w->r.on, "any node"));
 }
 
-/* A folder that tasks only read may be anything of its host. */
-static bool
-is_data(struct homes_view *v, const struct volume_object *o)
-{
-	for (uint32_t i = 0; i < o->claims.count; i++) {
-		const struct source *src = claim_source(v, o, &o->claims.v[i]);
-
-		if (src != NULL && src->writes && !str_ends(o->name, ".sock"))
-			return true;
-	}
-	return series_global_user(v, o) != NULL ||
-	       (o->kind == VOLUME_PLAIN &&
-		dependents_outside(v, o, NULL).count > 0);
-}
-
+/* Each becomes a job that fails, so that no client reports a success. */
 static void
-warn_of_volume(struct job_request *w, const struct volume_object *o)
+fail_gaps(struct job_request *w, const char *user, struct strings gaps)
 {
-	const struct volume_fact *f = homes_fact(&w->v, o);
-
-	if (o->kind == VOLUME_PLAIN && (f == NULL || !f->empty))
-		*array_push(&w->warnings, w->c->a) = arena_printf(
-			w->c->a,
-			"volume %s was skipped, because nothing uses it; to "
-			"back it up: swarm volume backup %s --on %s",
-			o->name, shell_word_show(w->c->a, o->name),
-			o->hostname);
+	for (uint32_t i = 0; i < gaps.count; i++)
+		(void)due_add_job(
+			&w->v, w->c->env->rand_state,
+			&(struct backup_job){
+				.verb = BACKUP_SAVE,
+				.of = { BACKUP_OF_VOLUME, gaps.v[i],
+					.repository = "none" },
+				.run = w->run,
+				.group = gaps.v[i],
+				.err = arena_printf(
+					w->c->a,
+					"%s mounts it, but swarm does not "
+					"manage that storage: see \"swarm "
+					"problems\"",
+					user),
+				.reason = reason_name(REASON_OTHER) });
 }
 
-static void
-warn_of_folders(struct job_request *w, const struct service *s)
-{
-	const struct container_spec *c = s->spec.task.container;
-
-	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++) {
-		const struct mount *m = &c->mounts.v[i];
-		const char *path = path_clean(str_or(m->source, ""), w->c->a);
-
-		if (m->type == MOUNT_BIND && !m->read_only && path != NULL &&
-		    !str_ends(path, ".sock") &&
-		    homes_named(&w->v, path).count == 0)
-			*array_push(&w->warnings, w->c->a) = arena_printf(
-				w->c->a,
-				"folder %s of service %s was skipped, because "
-				"this bind mount does not pin the service to a "
-				"host",
-				path, s->spec.name);
-	}
-}
-
-/* Backs up every volume that is in use or has a schedule, unless its label
+/* Backs up every volume that has data or a schedule, unless its label
  * disables backups. */
 static void
 save_all_volumes(struct job_request *w)
@@ -151,14 +120,16 @@ save_all_volumes(struct job_request *w)
 		if (str_empty(o->node_id) || o->state == VOLUME_NEW ||
 		    !backup_is_possible(o) || backups_are_declined(o))
 			continue;
-		if (is_data(&w->v, o) ||
+		if (coverage_has_data(&w->v, o) ||
 		    series_volume_policy(&w->v, o).schedule != NULL)
 			add_run(w, &series_need(&w->v, o)->of);
-		else
-			warn_of_volume(w, o);
 	}
+	if (!coverage_is_promised(w->v.state))
+		return;
 	state_each (struct service, s, w->v.state, OBJECT_SERVICE)
-		warn_of_folders(w, s);
+		fail_gaps(w, s->spec.name, coverage_service_gaps(&w->v, s));
+	state_each (struct task, t, w->v.state, OBJECT_TASK)
+		fail_gaps(w, t->name, coverage_container_gaps(&w->v, t));
 }
 
 /* Images share their tags. */
@@ -190,7 +161,8 @@ save(struct job_request *w, struct err *e)
 			       "a rehearsal cluster has read-only access to "
 			       "the real cluster's backup target: to make "
 			       "backups, set a different target");
-	if (w->r.all)
+	if (w->r.all || (str_empty(w->r.volume) && !w->r.options.repairs &&
+			 !w->r.options.takes_over))
 		save_all_volumes(w);
 	if (!str_empty(w->r.volume))
 		r = save_volumes(w, e);
@@ -487,26 +459,6 @@ decide(struct job_request *w, struct err *e)
 }
 
 static void
-propose(struct job_request *w)
-{
-	owned(buf_fini) struct buf body = { 0 };
-	struct json out = { .out = &body };
-
-	json_open(&out, '{');
-	json_put_str(&out, "Run", w->run);
-	if (w->warnings.count > 0) {
-		json_key(&out, "Warnings");
-		json_open(&out, '[');
-		for (uint32_t i = 0; i < w->warnings.count; i++)
-			json_str(&out, w->warnings.v[i]);
-		json_close(&out, ']');
-	}
-	json_close(&out, '}');
-	buf_putc(&body, '\n');
-	control_propose(w->c, 201, buf_cstr(&body));
-}
-
-static void
 control_backup_job_new(struct control *c)
 {
 	struct job_request w = { .c = c };
@@ -520,7 +472,9 @@ control_backup_job_new(struct control *c)
 	r = decide(&w, &e);
 	homes_view_end(&w.v, r == 0 ? &c->ret->tx : NULL);
 	if (r == 0)
-		propose(&w);
+		control_propose(
+			c, 201,
+			arena_printf(c->a, "{\"Run\":\"%s\"}\n", w.run));
 	else
 		control_error(c->ret,
 			      r == -EINVAL   ? 400

@@ -110,7 +110,8 @@ destination(const struct job_turn *t)
 }
 
 static void
-pack_order(struct job_turn *t, const char *credentials, struct buf *out)
+pack_order(struct job_turn *t, const char *credentials, const char *image_error,
+	   struct buf *out)
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	const struct backup_job *j = t->j;
@@ -130,6 +131,8 @@ pack_order(struct job_turn *t, const char *credentials, struct buf *out)
 		.owner_password = owner_password,
 		.probes = j->probes,
 		.marks_copy = j->marks_copy,
+		.verifies = j->verifies,
+		.image_error = image_error,
 	};
 
 	series_digest(target->key, BACKUP_OWNER, owner_password);
@@ -210,7 +213,7 @@ add_mounts(struct job_turn *t, struct system_task *s)
 	if (!backup_is_remote(target))
 		system_mount(s, target, BACKUP_DIRECTORY, t->a)->read_only =
 			!saves;
-	if (j->of.kind == BACKUP_OF_IMAGE)
+	if (j->of.kind == BACKUP_OF_IMAGE && j->verb != BACKUP_LIST)
 		system_mount_api(s, saves ? OP_IMAGE_SAVE : OP_IMAGE_LOAD,
 				 t->a);
 	else if (j->of.kind == BACKUP_OF_STATE && saves)
@@ -238,7 +241,7 @@ allow_attributes(struct job_turn *t, const struct node_object *n,
 }
 
 static void
-start(struct job_turn *t, const struct buf *order)
+start(struct job_turn *t, const struct buf *order, bool uses_host)
 {
 	const struct node_object *n = homes_node(t->v, t->j->node_id);
 	const char *argv[] = { SYSTEM_PROGRAM, "backup-job" };
@@ -257,13 +260,18 @@ start(struct job_turn *t, const struct buf *order)
 	};
 	struct backup_job *j = jobs_edit(t);
 
+	if (uses_host) {
+		s.container.image = SYSTEM_OWN_IMAGE;
+		system_mount(&s, "/", BACKUP_HOST, t->a)->read_only = true;
+	}
 	add_mounts(t, &s);
 	allow_attributes(t, n, &s);
 	j->task_id = j->restic_id = jobs_copy(t, system_start(t->p, &s));
 }
 
+/* image_error is as in struct backup_order. */
 static void
-begin(struct job_turn *t)
+begin(struct job_turn *t, const char *image_error)
 {
 	const struct backup_target *target = backups_target(t->v->state);
 	owned(buf_fini) struct buf order = { .secret = true };
@@ -277,8 +285,8 @@ begin(struct job_turn *t)
 			  target->secret);
 		return;
 	}
-	pack_order(t, credentials, &order);
-	start(t, &order);
+	pack_order(t, credentials, image_error, &order);
+	start(t, &order, image_error != NULL);
 }
 
 /* ---- the result ---------------------------------------------------------- */
@@ -393,16 +401,33 @@ finish(struct job_turn *t, const char *why)
 	}
 }
 
+/* Without a registry, the image with restic is only in the backups. The host's
+ * own restic then reads the state and that image. */
+static bool
+falls_back_to_host(const struct job_turn *t)
+{
+	const struct backup_job *j = t->j;
+
+	return j->verb == BACKUP_RESTORE &&
+	       (backups_only_fetch(t->v->state) ||
+		series_is_restic(t->v->state, &j->of)) &&
+	       t->task != NULL && t->task->status.state == TASK_REJECTED &&
+	       str_empty(t->task->status.image_id) &&
+	       !str_eq(t->task->spec.container->image, SYSTEM_OWN_IMAGE);
+}
+
 void
 restic_step(struct job_turn *t)
 {
 	const char *why;
 
 	if (str_empty(t->j->task_id)) {
-		begin(t);
+		begin(t, NULL);
 		return;
 	}
 	why = jobs_outcome(t);
-	if (why != NULL)
+	if (why != NULL && falls_back_to_host(t))
+		begin(t, why);
+	else if (why != NULL)
 		finish(t, why);
 }

@@ -1,5 +1,5 @@
-/* series.c - keeps a series for the state, for each image that no registry has,
- * and for each volume with backups. */
+/* series.c - keeps a series for the state, for each image in use, and for each
+ * volume with backups. */
 #include <string.h>
 
 #include "core/backup/backups_impl.h"
@@ -8,7 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/references.h"
+#include "core/manager/scheduler/image_gc.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/state/tags.h"
@@ -60,8 +60,8 @@ series_get(const struct homes_view *v, const struct backup_subject *of)
 	return homes_get(v, OBJECT_SERIES, id_of(of, id));
 }
 
-static const struct backup_series *
-find_or_add(struct homes_view *v, const struct backup_subject *of)
+const struct backup_series *
+series_find_or_add(struct homes_view *v, const struct backup_subject *of)
 {
 	char id[DIGEST_LEN + 1];
 	const struct backup_series like = { .head.id = id_of(of, id),
@@ -85,31 +85,6 @@ series_word(const struct backup_subject *of, struct arena *a)
 		return "the cluster's state";
 	return arena_printf(a, "image %.*s", (int)strcspn(of->name, "@"),
 			    of->name);
-}
-
-/* A restored service cannot start without its configuration. So that follows
- * the schedule of its data, unless it has a label of its own. */
-struct backup_policy
-series_volume_policy(struct homes_view *v, const struct volume_object *o)
-{
-	const struct cluster *c = state_cluster(v->state);
-	struct backup_policy p = backup_policy_of(c, o);
-	struct volumes all;
-
-	if (p.schedule != NULL || c->backup_target == NULL ||
-	    str_empty(o->node_id) ||
-	    kvs_get(&o->labels, LABEL_BACKUP) != NULL ||
-	    !series_is_configuration(v, o))
-		return p;
-	all = homes_all(v);
-	for (uint32_t i = 0; i < all.count; i++) {
-		const struct backup_policy data = backup_policy_of(c, all.v[i]);
-
-		if (data.schedule != NULL && claims_overlap(o, all.v[i]))
-			return (struct backup_policy){ data.schedule, data.keep,
-						       .mode = BACKUP_LIVE };
-	}
-	return p;
 }
 
 /* Images are stored again each week, since they are deleted by their age. Many
@@ -195,7 +170,7 @@ series_need(struct homes_view *v, const struct volume_object *o)
 				     o->head.id };
 
 	for (unsigned n = 2; s == NULL; n++) {
-		s = find_or_add(v, &of);
+		s = series_find_or_add(v, &of);
 		if (is_free_for(v, s, o))
 			start_over(v, s, o);
 		else if (!str_eq(s->of.volume_id, o->head.id))
@@ -226,80 +201,6 @@ follow_volume(struct homes_view *v, const struct backup_series *s)
 	if (s->seen_news_at != news_at)
 		((struct backup_series *)homes_edit(v, s))->seen_news_at =
 			news_at;
-}
-
-/* ---- images -------------------------------------------------------------- */
-
-static const char *
-pinned(const char *image, const struct image_pin *pin, struct arena *a)
-{
-	if (pin == NULL || str_empty(pin->digest))
-		return arena_strdup(a, image);
-	return arena_printf(a, "%s@%s", image, pin->digest);
-}
-
-const char *
-series_image(const struct service *s, struct arena *a)
-{
-	const struct container_spec *c = s->spec.task.container;
-
-	return pinned(c != NULL ? str_or(c->image, "") : "", s->pin, a);
-}
-
-static struct backup_subject
-image_subject(const char *name)
-{
-	return (struct backup_subject){ BACKUP_OF_IMAGE, name,
-					.repository = "images" };
-}
-
-const struct backup_series *
-series_of_image(struct homes_view *v, const struct service *s)
-{
-	const struct backup_subject of =
-		image_subject(series_image(s, &v->arena));
-
-	return series_get(v, &of);
-}
-
-const struct node_object *
-series_image_node(const struct homes_view *v, const char *image)
-{
-	uint64_t key;
-
-	if (v->m == NULL || !image_ref_key(image, &key))
-		return NULL;
-	for (size_t i = 0; i < v->m->nodes.count; i++) {
-		const struct sched_node *n = v->m->nodes.v[i];
-
-		if (jobs_node_is_up(v, n->id) &&
-		    sched_node_gives(n, image_key_loaded(key)))
-			return n->object;
-	}
-	return NULL;
-}
-
-/* Puts the images of all services, proxies and hooks into used. */
-static void
-add_images(struct homes_view *v, struct map *used)
-{
-	struct reference_walk w = { v->state,
-				    .needs = NEED_SERVICE | NEED_FEATURE };
-	const struct reference *r;
-
-	while ((r = references_next(&w)) != NULL) {
-		struct backup_subject of;
-
-		if (r->kind != REF_IMAGE)
-			continue;
-		/* A restored cluster has no pins for system tasks. */
-		of = image_subject(
-			pinned(r->name, r->need == NEED_SERVICE ? r->pin : NULL,
-			       &v->arena));
-		if (map_put(used, str_or(of.name, ""), v) == NULL &&
-		    series_image_node(v, of.name) != NULL)
-			(void)find_or_add(v, &of);
-	}
 }
 
 /* ---- all series ---------------------------------------------------------- */
@@ -405,6 +306,17 @@ is_only_in_backup(struct homes_view *v, const struct backup_series *s)
 	return true;
 }
 
+/* The origin is only known while a node has the image. */
+static void
+follow_origin(struct homes_view *v, const struct backup_series *s)
+{
+	if (s->of.kind == BACKUP_OF_IMAGE &&
+	    series_image_node(v, s->of.name) != NULL &&
+	    s->tries_registry == image_gc_is_loaded(v->m, s->of.name))
+		((struct backup_series *)homes_edit(v, s))->tries_registry =
+			!image_gc_is_loaded(v->m, s->of.name);
+}
+
 static void
 maintain(struct homes_view *v, const struct backup_series *s)
 {
@@ -434,6 +346,7 @@ maintain(struct homes_view *v, const struct backup_series *s)
 		/* The next loss must not count as cancelled. */
 		to->err = to->reason = NULL;
 	}
+	follow_origin(v, s);
 	save_choice(v, s);
 	follow_volume(v, s);
 }
@@ -478,9 +391,9 @@ series_step(struct plan *p)
 		if (series_volume_policy(v, volumes.v[i]).schedule != NULL)
 			(void)series_need(v, volumes.v[i]);
 	if (c->backup_target != NULL) {
-		(void)find_or_add(v, &series_state);
+		(void)series_find_or_add(v, &series_state);
 		if (focus_has_images(v->focus))
-			add_images(v, &images);
+			series_add_images(v, &images);
 	}
 	for (size_t i = 0; i < all.count && !plan_is_full(p); i++) {
 		const struct backup_series *s = all.v[i];
@@ -502,16 +415,23 @@ has_changed_since(const struct state *state, enum object_type type, int64_t ns)
 	return false;
 }
 
+bool
+series_state_is_outdated(const struct homes_view *v)
+{
+	const struct backup_series *state = series_get(v, &series_state);
+
+	return state != NULL &&
+	       (has_changed_since(v->state, OBJECT_SERVICE, state->good_at) ||
+		has_changed_since(v->state, OBJECT_SECRET, state->good_at) ||
+		has_changed_since(v->state, OBJECT_CONFIG, state->good_at) ||
+		has_changed_since(v->state, OBJECT_ENTRY, state->good_at));
+}
+
 /* The data may need the images and secrets that it was written with. */
 static bool
 is_ahead_of_state(const struct homes_view *v, const struct backup_series *s)
 {
-	const struct backup_series *state = series_get(v, &series_state);
-
-	return s->of.kind == BACKUP_OF_VOLUME && state != NULL &&
-	       (has_changed_since(v->state, OBJECT_SERVICE, state->good_at) ||
-		has_changed_since(v->state, OBJECT_SECRET, state->good_at) ||
-		has_changed_since(v->state, OBJECT_CONFIG, state->good_at));
+	return s->of.kind == BACKUP_OF_VOLUME && series_state_is_outdated(v);
 }
 
 /* A restored cluster brings back only the series in its state. So the state

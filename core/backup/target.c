@@ -23,6 +23,29 @@ control_backup_target(struct control *c)
 	return t;
 }
 
+/* Counts only the volumes that their nodes have measured. */
+static uint64_t
+scheduled_bytes(struct control *c)
+{
+	struct homes_view v;
+	uint64_t sum = 0;
+
+	control_view(c->env, &v);
+	state_each (struct backup_series, s, v.state, OBJECT_SERIES) {
+		const struct volume_object *o =
+			homes_get(&v, OBJECT_VOLUME, s->of.volume_id);
+		const struct volume_fact *f =
+			o != NULL ? homes_fact(&v, o) : NULL;
+
+		if (s->scheduled_at != 0)
+			sum += f != NULL && f->size_bytes.set
+				       ? f->size_bytes.v
+				       : (o != NULL ? s->known.size_bytes : 0);
+	}
+	homes_view_end(&v, NULL);
+	return sum;
+}
+
 void
 control_target_inspect(struct control *c)
 {
@@ -37,7 +60,8 @@ control_target_inspect(struct control *c)
 	shown.credentials = NULL;
 	buf_puts(out, "{\"Target\":");
 	model_json_write(&backup_target_type, &shown, out);
-	buf_puts(out, ",\"Series\":[");
+	buf_printf(out, ",\"VolumeSize\":%llu,\"Series\":[",
+		   (unsigned long long)scheduled_bytes(c));
 	for (size_t i = 0; i < all.count; i++) {
 		buf_puts(out, i > 0 ? "," : "");
 		model_json_write(&backup_series_type, all.v[i], out);

@@ -125,7 +125,7 @@ due_at(const struct drill *d, const char *schedule, int64_t now_ns)
 }
 
 /* The first implied drill is due immediately. A drill that cannot begin waits,
- * and so raises no alarm. */
+ * and is only a problem once it is overdue. */
 static int64_t
 implied_at(struct homes_view *v, const struct drill *d, int64_t due_ns)
 {
@@ -224,25 +224,46 @@ find_failed(const struct search *s, const void *object, struct problem *ret)
 	return true;
 }
 
+/* Returns NULL if nothing prevents the drill. */
+static const char *
+obstacle_of(const struct search *s, const struct drill *d)
+{
+	struct err e;
+
+	return s->homes->m != NULL && steps_check(s->homes, d, &e) < 0
+		       ? arena_strdup(s->a, e.msg)
+		       : NULL;
+}
+
 static bool
 find_overdue(const struct search *s, const void *object, struct problem *ret)
 {
 	const struct drill *d = object;
 	const char *schedule = schedule_of_stack(s->homes, d->stack);
+	const char *why;
 
 	if (schedule == NULL || d->scheduled_at == 0 ||
-	    (d->phase == DRILL_ENDED && is_implied(s->env->state, d->stack)) ||
 	    find_failed(s, d, &(struct problem){ 0 }))
 		return false;
-	ret->since = due_late_at(schedule, first_missed(d, schedule));
-	ret->cause = d->phase != DRILL_ENDED
-			     ? "its restore test did not finish in time"
-			     : "its last restore test was skipped";
-	ret->remedy =
-		d->phase != DRILL_ENDED
-			? "see what it is waiting for: swarm backup drills"
-			: arena_printf(s->a, "swarm backup drill %s", d->stack);
-	return s->env->now.wall_ns >= ret->since;
+	ret->since = due_late_at(
+		schedule,
+		d->started_at == 0 && is_implied(s->env->state, d->stack)
+			? d->scheduled_at
+			: first_missed(d, schedule));
+	if (s->env->now.wall_ns < ret->since)
+		return false;
+	if (d->phase != DRILL_ENDED) {
+		ret->cause = "its restore test did not finish in time";
+		ret->remedy = "see what it is waiting for: swarm backup drills";
+		return true;
+	}
+	why = obstacle_of(s, d);
+	ret->cause = arena_printf(s->a, "its last restore test was skipped%s%s",
+				  why != NULL ? ": " : "", str_or(why, ""));
+	ret->remedy = arena_printf(
+		s->a, "%sswarm backup drill %s",
+		why != NULL ? "fix the cause, then run: " : "", d->stack);
+	return true;
 }
 
 static bool

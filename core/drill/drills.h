@@ -39,6 +39,19 @@ void steps_take(struct plan *p, const struct drill *d);
  * removed during one and joins again. No drill may be under way. */
 void steps_remove_returned(struct homes_view *v);
 
+/* ---- proofs.c ------------------------------------------------------------ */
+
+/* Fails if a part of the stack, other than the volumes to restore, is in no
+ * backup. */
+int proofs_check(struct homes_view *v, const char *stack,
+		 const struct snapshots *restored, struct err *e);
+/* Adds the jobs that read those parts to the run of the restores. */
+void proofs_begin(struct homes_view *v, const char *stack,
+		  const struct snapshots *restored, const char *run);
+/* Returns why one of those jobs has failed; "" if none has, NULL while they
+ * run. */
+const char *proofs_outcome(struct homes_view *v, const char *run);
+
 /* ---- copy.c -------------------------------------------------------------- */
 
 /* Makes the copy of d's stack, and the pins of its images as a query; in the

@@ -121,11 +121,12 @@ check_preconditions(struct homes_view *v, const struct drill *d,
 
 	for (uint32_t i = 0; i < data->snapshots.count; i++) {
 		const struct snapshot *s = &data->snapshots.v[i];
+		const struct volume_object *o =
+			homes_get(v, OBJECT_VOLUME, s->volume_id);
 
 		if (backups_of(v, s) != NULL)
 			has_backup = true;
-		else if (!backups_are_declined(
-				 homes_get(v, OBJECT_VOLUME, s->volume_id)))
+		else if (!backups_are_declined(o) && coverage_is_used(v, o))
 			unsaved = s;
 	}
 	if (backups_target(v->state) == NULL)
@@ -151,7 +152,8 @@ check_preconditions(struct homes_view *v, const struct drill *d,
 			"a restore test needs the name %s, which is taken by a "
 			"stack: deploy that stack under another name",
 			name);
-	return check_room(v, &data->snapshots, e);
+	return proofs_check(v, d->stack, &data->snapshots, e)
+		       ?: check_room(v, &data->snapshots, e);
 }
 
 int
@@ -201,6 +203,7 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 	for (uint32_t i = 0; i < data.uncovered.count; i++)
 		note(d, arena_printf(&v->arena, "%s was skipped",
 				     data.uncovered.v[i]));
+	proofs_begin(v, d->stack, &data.snapshots, run);
 	return 0;
 }
 
@@ -217,6 +220,7 @@ await_restores(struct plan *p, const struct drill *d)
 {
 	struct homes_view *v = &p->homes;
 	int64_t oldest = INT64_MAX;
+	const char *run = NULL, *why;
 	struct drill *to;
 
 	for (uint32_t i = 0; i < d->volumes.count; i++) {
@@ -235,12 +239,16 @@ await_restores(struct plan *p, const struct drill *d)
 						     : "its job was removed"));
 			return;
 		}
+		run = j->run;
 		if (j->phase != BACKUP_ENDED)
 			oldest = 0;
 		else if (j->data_at < oldest)
 			oldest = j->data_at;
 	}
-	if (oldest == 0)
+	why = oldest != 0 ? proofs_outcome(v, run) : NULL;
+	if (!str_empty(why))
+		steps_fail(homes_edit(v, d), why);
+	if (why == NULL || *why != '\0')
 		return;
 	to = homes_edit(v, d);
 	to->phase = DRILL_DEPLOYING;

@@ -63,14 +63,14 @@ rank_of(const struct sched_node *n, const struct image_need *x)
 	       (uint32_t)hash_add(h, x->name, strcspn(x->name, "@"));
 }
 
-static const char *
-error_on(const struct controllers *m, const struct sched_node *n,
-	 const struct image_need *x)
+const char *
+image_copy_error(const struct controllers *m, const struct sched_node *n,
+		 const char *name)
 {
 	const struct copy_failures *f =
 		map_get(feature_reports(m, &images_feature), n->id);
 
-	return f != NULL ? kvs_get(&f->all, x->name) : NULL;
+	return f != NULL ? kvs_get(&f->all, name) : NULL;
 }
 
 /* x may be NULL. */
@@ -92,9 +92,9 @@ find_missing(const struct controllers *m, const struct image_need *x)
 		if (!can_copy(n, holder, x))
 			continue;
 		l.holder = holder;
-		if (error_on(m, n, x) != NULL) {
+		if (image_copy_error(m, n, x->name) != NULL) {
 			l.failed = n;
-			l.error = error_on(m, n, x);
+			l.error = image_copy_error(m, n, x->name);
 		} else if (l.next == NULL ||
 			   rank_of(n, x) < rank_of(l.next, x)) {
 			l.next = n;
@@ -118,7 +118,7 @@ order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 		struct load_orders *o;
 
 		if (!can_copy(n, l.holder, x) ||
-		    (n != l.next && error_on(m, n, x) == NULL))
+		    (n != l.next && image_copy_error(m, n, x->name) == NULL))
 			continue;
 		o = images_orders(m, n->id);
 		if (o->copies.count == IMAGE_ORDERS_MAX)

@@ -25,17 +25,17 @@ LOCAL_TYPE(copy_failures, "CopyFailures",
 /* ---- needs --------------------------------------------------------------- */
 
 /* A copy by digest gets no tag, which may mean another image on that node. */
-static const char *
-name_to_pull(const struct reference *r, struct arena *a)
+const char *
+images_name_to_pull(const char *image, const struct image_pin *pin,
+		    struct arena *a)
 {
-	const char *digest = image_digest(r->name, r->pin);
+	const char *digest = image_digest(image, pin);
 	struct image_ref ref;
 	struct err ignored;
 
 	if (digest == NULL)
-		return image_full_tag(r->name, a);
-	if (digest == r->name ||
-	    image_ref_parse(r->name, a, &ref, &ignored) < 0)
+		return image_full_tag(image, a);
+	if (digest == image || image_ref_parse(image, a, &ref, &ignored) < 0)
 		return arena_printf(a, "localhost/image@%s", digest);
 	return arena_printf(a, "%s/%s@%s", ref.domain, ref.path, digest);
 }
@@ -65,7 +65,7 @@ count(struct image_keeper *k, const struct object *of,
 {
 	owned(arena_fini) struct arena a = { 0 };
 	const char *name = r->kind == REF_IMAGE && (r->need & NEEDS) != 0
-				   ? name_to_pull(r, &a)
+				   ? images_name_to_pull(r->name, r->pin, &a)
 				   : NULL;
 	struct image_need *x = name != NULL ? find_or_add(k, name) : NULL;
 
@@ -174,6 +174,7 @@ keeper_step(struct controllers *m, struct plan *p)
 	map_fini(&k->orders);
 	map_init(&k->orders, 0);
 	image_copies_step(m, p->now.mono_ms);
+	image_first_copies_step(m);
 	image_sweep_step(m, p);
 	k->orders_hash = hash_orders(k, p);
 	m->has_new_orders |= k->orders_hash != was;
@@ -224,7 +225,7 @@ const struct feature images_feature = {
 	.size = sizeof(struct image_keeper),
 	.init = keeper_init,
 	.fini = keeper_fini,
-	.wakes = ON(LOAD) | ON(NODE) | ON(USER) | ON_IMAGES,
+	.wakes = ON(LOAD) | ON(NODE) | ON(USER) | ON(BACKUP_JOB) | ON_IMAGES,
 	.changed = keeper_changed,
 	.step = keeper_step,
 	.part = &images_part,

@@ -44,8 +44,17 @@ const struct image_need *images_need(const struct controllers *m,
 				     const char *text);
 bool images_need_load(const struct controllers *m, const struct load_record *l);
 struct load_orders *images_orders(struct controllers *m, const char *node_id);
+/* Returns NULL if the name is invalid. pin may be NULL. */
+const char *images_name_to_pull(const char *image, const struct image_pin *pin,
+				struct arena *a);
+
+/* ---- first_copy.c ---- */
+void image_first_copies_step(struct controllers *m);
 
 /* ---- copies.c ---- */
+/* Returns why the node could not get an ordered image, or NULL. */
+const char *image_copy_error(const struct controllers *m,
+			     const struct sched_node *n, const char *name);
 void image_copies_step(struct controllers *m, uint64_t now_ms);
 void image_copies_list(struct control *c);
 struct objection image_copies_check(const struct control_env *env,

@@ -13,7 +13,7 @@ enum reference_kind { REF_SECRET = 1, REF_CONFIG, REF_IMAGE };
 enum reference_need {
 	NEED_SERVICE = 1, /* of its present spec */
 	NEED_FEATURE = 2, /* of a setting, a hook, or the target of backups */
-	NEED_RESTORE = 4, /* restic's image, which no backup can bring back */
+	NEED_RESTORE = 4, /* restic's image, which a restore needs first */
 	NEED_ROLLBACK = 8,
 	NEED_TASK = 16,	   /* of a task that has not ended */
 	NEED_UPGRADE = 32, /* the binary that the hosts will install */

@@ -85,6 +85,7 @@ TYPE(backup_series, "BackupSeries",
 	I64(seen_news_at, "SeenNewsAt", 21, OMIT | INTERNAL),
 	U64(doubted_epoch, "DoubtedEpoch", 18, OMIT | INTERNAL),
 	STRING(restored_run, "RestoredRun", 150, OMIT | INTERNAL),
+	BOOL(tries_registry, "TriesRegistry", 22, OMIT | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS
 
@@ -123,6 +124,7 @@ TYPE(backup_job, "BackupJob",
 	STRING(err, "Err", 21, OMIT),
 	STRING(reason, "Reason", 120, INTERNAL),
 	BOOL(inquires, "Inquires", 22, OMIT | INTERNAL),
+	BOOL(verifies, "Verifies", 23, OMIT),
 	STRUCT(options, "Options", 75, INTERNAL, backup_options),
 	STRING(lineage, "Lineage", 76, OMIT | INTERNAL),
 	U64(repeats, "Repeats", 170, OMIT | INTERNAL),

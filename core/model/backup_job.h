@@ -83,6 +83,8 @@ struct backup_series {
 	 */
 	uint64_t doubted_epoch;
 	const char *restored_run; /* the run that made the restored backup */
+	/* The image was pulled, so its tasks do not wait for its restore. */
+	bool tries_registry;
 };
 
 enum backup_verb {
@@ -136,6 +138,7 @@ struct backup_job {
 	uint64_t next_epoch;
 	bool recovers; /* it was started because of is_lost */
 	bool inquires; /* LIST: it was started because of doubted_epoch */
+	bool verifies; /* LIST: it also reads all of the latest backup */
 
 	int phase; /* enum backup_phase */
 	int64_t started_at;

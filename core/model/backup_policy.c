@@ -45,12 +45,17 @@ backup_can_be_scheduled(const struct volume_object *o)
 	       !str_empty(o->node_id);
 }
 
+bool
+backup_has_label(const struct cluster *c, const struct volume_object *o)
+{
+	return !str_empty(setting(c, o, LABEL_BACKUP));
+}
+
 static bool
 backup_is_implied(const struct cluster *c, const struct volume_object *o)
 {
 	return c->backup_target != NULL && !c->backup_target->read_only &&
-	       protect_is_on(&o->labels) &&
-	       str_empty(setting(c, o, LABEL_BACKUP));
+	       protect_is_on(&o->labels) && !backup_has_label(c, o);
 }
 
 struct backup_policy
@@ -68,8 +73,9 @@ backup_policy_of(const struct cluster *c, const struct volume_object *o)
 	};
 
 	if (backup_is_implied(c, o))
-		p.schedule = PROTECT_BACKUPS;
-	if (str_eq(str_or(p.schedule, OFF), OFF) || !backup_can_be_scheduled(o))
+		p.schedule = BACKUP_SCHEDULE_DEFAULT;
+	if (str_eq(str_or(p.schedule, OFF), OFF) || !backup_is_possible(o) ||
+	    str_empty(o->node_id))
 		p.schedule = NULL;
 	if (p.mode <= 0)
 		p.mode = BACKUP_PAUSE;
@@ -192,7 +198,9 @@ backup_check_service(const struct service_spec *spec, struct err *e)
 				e, -EINVAL,
 				"unknown label %.80s: see swarm-backup(8)",
 				label->key);
-		if (mode_is_per_node(mode_of(spec)))
+		if (mode_is_per_node(mode_of(spec)) &&
+		    !(str_eq(label->key, LABEL_BACKUP) &&
+		      str_eq(label->value, OFF)))
 			return err_set(e, -EINVAL,
 				       "a global service is not pinned to its "
 				       "data: set %s on its volumes instead",

@@ -17,6 +17,7 @@
 #define LABEL_BACKUP_FETCH "swarm.backup-fetch"
 
 #define BACKUP_IMAGE_DEFAULT "restic/restic:0.18.1"
+#define BACKUP_SCHEDULE_DEFAULT "@daily"
 #define BACKUP_KEEP_DEFAULT "last=3, daily=7, weekly=4, monthly=6"
 
 enum backup_mode { BACKUP_PAUSE = 1, BACKUP_STOP, BACKUP_LIVE };
@@ -31,8 +32,11 @@ struct backup_policy {
 	const char *service;	    /* the service in whose task they run */
 };
 
+/* Considers only labels. See series_volume_policy() for the whole rule. */
 struct backup_policy backup_policy_of(const struct cluster *c,
 				      const struct volume_object *o);
+/* Returns whether the volume or the cluster has a schedule, or "off". */
+bool backup_has_label(const struct cluster *c, const struct volume_object *o);
 bool backup_is_possible(const struct volume_object *o);
 bool backup_can_be_scheduled(const struct volume_object *o);
 const char *backup_image_of(const struct cluster *c);

@@ -52,9 +52,9 @@
 	    "How long a slow node may take to respond before it is marked " \
 	    "Down, or a new leader is elected", \
 	    .least = "1s", .most = "30s"), \
-	ROW(LABEL_BACKUP, "backup-volumes", TEXT, "off", \
-	    "Back up volumes and bind mounts on this schedule, such as " \
-	    "@daily", \
+	ROW(LABEL_BACKUP, "backup-volumes", TEXT, BACKUP_SCHEDULE_DEFAULT, \
+	    "Schedule for the backups of volumes and bind mounts once a " \
+	    "backup target is set, or off", \
 	    .accept = backup_check_schedule, .also = OF_SERVICE | OF_VOLUME), \
 	ROW(LABEL_BACKUP_KEEP, "backup-keep", LIST, BACKUP_KEEP_DEFAULT, \
 	    "Retention rules for volume backups, or all", \
@@ -162,7 +162,8 @@
 #define SERVICE_LABELS(ROW) \
 	ROW(LABEL_EPHEMERAL, NULL, TEXT, NULL, \
 	    "Comma-separated paths of anonymous volumes whose files may be " \
-	    "discarded with each task, or all"), \
+	    "discarded with each task, or all; these paths also do not " \
+	    "count as missing from backups"), \
 	ROW(LABEL_IGNORE_DOCKER, NULL, TEXT, NULL, \
 	    "Comma-separated volumes that may start empty even if Docker has " \
 	    "a volume of that name with files, or all", \

@@ -240,10 +240,9 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 		    " yet; the first backup starts automatically", to);
 	add_missing(v, &x.failing, " at the moment: see \"swarm backup ls\"",
 		    to);
-	add_missing(
-		v, &x.unscheduled,
-		"; to schedule backups: swarm update --backup-volumes @daily",
-		to);
+	add_missing(v, &x.unscheduled,
+		    ", because backups are disabled by " LABEL_BACKUP "=off",
+		    to);
 	if (x.oldest_at != 0) {
 		add_images(v, to);
 		strings_add(

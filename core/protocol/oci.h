@@ -46,6 +46,11 @@ struct oci_platform {
  * is one of the blobs. Saving writes a new manifest, so a service that names
  * the original one would otherwise not find the image after a restore. */
 #define OCI_ANNOTATION_PINNED "swarm.pinned"
+/* In a saved archive, for a pulled image: the REPOSITORY@DIGEST that it was
+ * pulled by, and the digest of its manifest in that registry. Both are among
+ * the blobs, if the host had them. Only the restore of a backup reads these. */
+#define OCI_ANNOTATION_PULLED "swarm.pulled"
+#define OCI_ANNOTATION_PULLED_MANIFEST "swarm.pulled.manifest"
 
 struct oci_descriptor {
 	const char *media_type;

@@ -34,7 +34,9 @@ TYPE(pull_order, "order to pull",
 LOCAL_TYPE(send_image, "image to send",
 	STRING(id, "id", 1, 0),
 	STRINGS(names, "names", 2, 0),
-	STRING(pinned, "pinned", 3, 0));
+	STRING(pinned, "pinned", 3, 0),
+	STRING(pulled_by, "pulledBy", 4, 0),
+	STRING(pulled_manifest, "pulledManifest", 5, 0));
 #undef THIS
 
 #define THIS struct send_order
@@ -50,6 +52,7 @@ TYPE(load_order, "order to load",
 	BOOL(quiet, "quiet", 3, OMIT),
 	BOOL(pulls, "pulls", 4, OMIT),
 	BOOL(queries, "queries", 5, OMIT),
+	BOOL(restores, "restores", 9, OMIT),
 	STRING(user, "user", 6, OMIT),
 	U64(bytes_max, "bytesMax", 7, OMIT),
 	U64(files_max, "filesMax", 8, OMIT));

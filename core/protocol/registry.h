@@ -56,6 +56,8 @@ struct send_image {
 	/* REPOSITORY@DIGEST, if an uploaded image was requested by the digest
 	 * of a manifest; or empty. See OCI_ANNOTATION_PINNED. */
 	const char *pinned;
+	/* Of a pulled image, or empty. See OCI_ANNOTATION_PULLED. */
+	const char *pulled_by, *pulled_manifest;
 };
 struct send_order {
 	LIST_OF(struct send_image) images;
@@ -74,6 +76,7 @@ struct load_order {
 	const char *import;
 	bool quiet; /* no progress */
 	bool pulls, queries;
+	bool restores; /* an admin vouches that the archive is from a backup */
 	const char *user; /* a deployer: see user_image_name(); or NULL */
 	/* Limits for a deployer's upload or a project's files. bytes_max also
 	 * applies to a task's pull. 0: no limit. */

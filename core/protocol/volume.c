@@ -10,6 +10,8 @@
 #include "core/base/time_text.h"
 #include "core/codec/fields.h"
 
+#define ANONYMOUS_PREFIX_LEN 48 /* digits of the container's ID */
+
 #define NULLS FIELD_NULL
 
 /* clang-format off */
@@ -53,8 +55,8 @@ volume_anonymous_name(const char *container_id, const char *target,
 {
 	uint64_t h = hash_add(HASH_BEGIN, target, strlen(target));
 
-	snprintf(ret, VOLUME_ID_LEN + 1, "%.48s%016llx", container_id,
-		 (unsigned long long)h);
+	snprintf(ret, VOLUME_ID_LEN + 1, "%.*s%016llx", ANONYMOUS_PREFIX_LEN,
+		 container_id, (unsigned long long)h);
 }
 
 void
@@ -149,6 +151,13 @@ volume_is_anonymous(const char *name)
 {
 	return strspn(name, "0123456789abcdef") == VOLUME_ID_LEN &&
 	       name[VOLUME_ID_LEN] == '\0';
+}
+
+bool
+volume_is_anonymous_of(const char *name, const char *container_id)
+{
+	return volume_is_anonymous(name) && container_id != NULL &&
+	       strncmp(name, container_id, ANONYMOUS_PREFIX_LEN) == 0;
 }
 
 bool

@@ -44,6 +44,8 @@ void volume_anonymous_name(const char *container_id, const char *target,
 			   char ret[VOLUME_ID_LEN + 1]);
 /* Returns whether the name has that form. */
 bool volume_is_anonymous(const char *name);
+/* container_id may be NULL. */
+bool volume_is_anonymous_of(const char *name, const char *container_id);
 /* Gives a mount without a source this name, and Docker's label. In a. */
 void volume_name_mount(const char *container_id, struct mount *m,
 		       struct arena *a);

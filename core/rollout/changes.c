@@ -4,6 +4,8 @@
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/source.h"
+#include "core/model/backup_policy.h"
 #include "core/model/compose_names.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
@@ -74,6 +76,24 @@ has_port_behind_firewall(const struct service_spec *s, const struct holdings *h)
 	return false;
 }
 
+/* The previous release scheduled only the volumes and the writable project
+ * directories of protected stacks. */
+static bool
+gets_backups(const struct service_spec *s, const struct holdings *h)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct sources all =
+		sources_of(&(struct service){ .spec = *s }, &s->task, &a);
+
+	for (uint32_t i = 0; h->has_default_backups && i < all.count; i++)
+		if ((all.v[i].may_tie || all.v[i].options != NULL) &&
+		    kvs_get(&all.v[i].labels, LABEL_BACKUP) == NULL &&
+		    !behavior_has(&all.v[i].labels,
+				  BEHAVIOR_CREATES_RESTORE_POINTS))
+			return true;
+	return false;
+}
+
 static bool
 has_read_only_socket(const struct service_spec *s, const struct holdings *h)
 {
@@ -101,6 +121,12 @@ const struct release_change release_changes[] = {
 	{ "a project directory without a standby is reported as a problem",
 	  "set " PROTECT_KEY " in the compose file, and deploy it",
 	  has_unreplicated_folder, false },
+	{ "every volume and bind mount in use is backed up daily, which needs "
+	  "its size in the backup target and on its host; a mount that cannot "
+	  "be backed up is reported as a problem",
+	  "see the sizes with \"swarm volume ls\"; to opt out, set the "
+	  "label " LABEL_BACKUP "=off on the service or volume",
+	  gets_backups, false },
 	{ 0 },
 };
 

@@ -17,6 +17,9 @@
 /* The objects of a cluster. Only the fields of the API are read. */
 struct holdings {
 	struct object_span nodes, services;
+	/* There is a backup target, but no schedule or "off" for all volumes.
+	 * Only the client sets this. */
+	bool has_default_backups;
 };
 
 struct release_change {

@@ -33,7 +33,7 @@ static const char *
 silent_changes(const struct state *s, struct arena *a)
 {
 	const struct holdings h = { state_all(s, OBJECT_NODE),
-				    state_all(s, OBJECT_SERVICE) };
+				    .services = state_all(s, OBJECT_SERVICE) };
 
 	return changes_describe_silent(release_changes, &h, a);
 }

@@ -23,7 +23,7 @@ Requires(post): /usr/sbin/groupadd
 # which would take this package along, and so stop all containers.
 Recommends: (runc or crun or containerd.io)
 Recommends: kmod, tzdata
-Suggests: btrfs-progs
+Suggests: btrfs-progs, restic
 
 %description
 %include %{swarm_parts}/description

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/model/image/load.h"
 #include "core/protocol/registry.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
@@ -64,6 +65,18 @@ add_repository(struct images *im, const struct image_ref *ref, struct arena *a,
 	return found;
 }
 
+/* digest is that of the request, or NULL. */
+static void
+note_origin(const struct image_record *r, const char *digest, struct arena *a,
+	    struct send_image *to)
+{
+	for (uint32_t i = 0; i < r->digests.count; i++)
+		if (to->pulled_by == NULL ||
+		    str_eq(image_digest(r->digests.v[i], NULL), digest))
+			to->pulled_by = arena_strdup(a, r->digests.v[i]);
+	to->pulled_manifest = arena_strdup(a, r->manifest_digest);
+}
+
 int
 images_to_send(struct images *im, const char *ref, struct arena *a,
 	       struct send_order *order, struct err *e)
@@ -94,7 +107,9 @@ images_to_send(struct images *im, const char *ref, struct arena *a,
 				 strings_has(&r->meant, tag))
 			 ? tag
 			 : NULL);
-	if (!r->pulled && name.digest != NULL && !str_eq(name.digest, r->id))
+	if (r->pulled)
+		note_origin(r, name.digest, a, it);
+	else if (name.digest != NULL && !str_eq(name.digest, r->id))
 		it->pinned = name_digested(&name, name.digest, a);
 	return 0;
 }

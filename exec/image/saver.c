@@ -32,6 +32,7 @@ struct saved {
 	const struct send_image *order;
 	struct text config, manifest;
 	struct text pinned; /* the original manifest; p may be NULL */
+	struct text pulled_index, pulled_manifest; /* p may be NULL */
 	struct strings diff_ids;
 };
 struct saver {
@@ -145,6 +146,19 @@ make_manifest(struct saver *s, struct saved *it, struct err *e)
 	return r;
 }
 
+/* An image is complete without these blobs. */
+static void
+read_origin(struct saver *s, struct saved *it)
+{
+	const char *by = image_digest(it->order->pulled_by, NULL);
+	struct err ignored;
+
+	(void)read_blob(s, str_or(it->order->pulled_manifest, ""),
+			&it->pulled_manifest, &ignored);
+	if (by != NULL && !str_eq(by, it->order->pulled_manifest))
+		(void)read_blob(s, by, &it->pulled_index, &ignored);
+}
+
 static int
 find_images(struct saver *s, const struct send_order *order, struct err *e)
 {
@@ -161,6 +175,8 @@ find_images(struct saver *s, const struct send_order *order, struct err *e)
 		if (r == 0 && !str_empty(it->order->pinned))
 			r = read_blob(s, image_digest(it->order->pinned, NULL),
 				      &it->pinned, e);
+		if (r == 0 && !str_empty(it->order->pulled_by))
+			read_origin(s, it);
 		if (r < 0)
 			return err_wrap(
 				e, r, "cannot save %s",
@@ -182,7 +198,8 @@ put_index_entry(struct saver *s, struct json *w, const struct saved *it,
 	json_open(w, '{');
 	put_descriptor(w, OCI_MEDIA_MANIFEST, it->manifest.hex,
 		       it->manifest.len, &s->a);
-	if (name == NULL && it->pinned.p == NULL) {
+	if (name == NULL && it->pinned.p == NULL &&
+	    str_empty(it->order->pulled_by)) {
 		json_close(w, '}');
 		return;
 	}
@@ -194,6 +211,11 @@ put_index_entry(struct saver *s, struct json *w, const struct saved *it,
 	}
 	if (it->pinned.p != NULL)
 		json_put_str(w, OCI_ANNOTATION_PINNED, it->order->pinned);
+	if (!str_empty(it->order->pulled_by))
+		json_put_str(w, OCI_ANNOTATION_PULLED, it->order->pulled_by);
+	if (it->pulled_manifest.p != NULL)
+		json_put_str(w, OCI_ANNOTATION_PULLED_MANIFEST,
+			     it->order->pulled_manifest);
 	json_close(w, '}');
 	json_close(w, '}');
 }
@@ -316,13 +338,16 @@ put_blob(struct saver *s, const struct text *t, struct err *e)
 static int
 put_blobs(struct saver *s, const struct saved *it, struct err *e)
 {
+	const struct text *originals[] = { &it->pinned, &it->pulled_index,
+					   &it->pulled_manifest };
 	int r = put_blob(s, &it->config, e);
 
 	if (r == 0)
 		r = put_blob(s, &it->manifest, e);
-	if (r == 0 && it->pinned.p != NULL &&
-	    !str_eq(it->pinned.hex, it->manifest.hex))
-		r = put_blob(s, &it->pinned, e);
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(originals); i++)
+		if (originals[i]->p != NULL &&
+		    !str_eq(originals[i]->hex, it->manifest.hex))
+			r = put_blob(s, originals[i], e);
 	return r;
 }
 

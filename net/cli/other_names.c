@@ -66,7 +66,7 @@ static const struct {
 	  "for Docker Swarm's behavior." },
 	{ ",restore,backup restore,stack restore,", RESTORES },
 	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
-			    "backup create --all\"." },
+			    "backup create\"." },
 	{ ",scale,stack scale,",
 	  "Use \"swarm compose scale\", or \"swarm service scale\"." },
 	{ ",stack status,", "Use \"swarm status\"." },

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -57,11 +58,51 @@ make_environment(struct restic *r, struct err *e)
 	return code < 0 ? code : fs_mkdirs("/tmp", 0700, e);
 }
 
+/* The container is empty. The links give it the host's programs, with their
+ * libraries, the certificates for HTTPS, and the users for ssh. */
 static int
-prepare(struct restic *r, struct err *e)
+link_host(struct restic *r, struct err *e)
+{
+	static const char *const paths[] = {
+		"/bin",	       "/lib",	   "/lib64",   "/usr",
+		"/etc/passwd", "/etc/pki", "/etc/ssl", "/etc/ca-certificates",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+		if (symlink(arena_printf(&r->arena, BACKUP_HOST "%s", paths[i]),
+			    paths[i]) < 0 &&
+		    errno != EEXIST)
+			return err_set(e, -errno, "cannot link %s: %s",
+				       paths[i], strerror(errno));
+	return 0;
+}
+
+static int
+check_version(struct restic *r, struct err *e)
 {
 	const struct restic_call version = { "starting",
 					     .args = { "version" } };
+	const int code = restic_run(r, &version, e);
+
+	if (code == 0 && r->said.version >= VERSION_MIN)
+		return 0;
+	if (!str_empty(r->order.image_error))
+		return err_set(e, -ENOENT,
+			       "install restic 0.%d or later on this host, or "
+			       "load an image that contains it, because the "
+			       "image for backups is unavailable: %s",
+			       VERSION_MIN, r->order.image_error);
+	return code < 0 ? code
+			: err_set(e, -ENOTSUP,
+				  "the image for backups needs restic 0.%d or "
+				  "later: choose another with \"swarm update "
+				  "--backup-image\"",
+				  VERSION_MIN);
+}
+
+static int
+prepare(struct restic *r, struct err *e)
+{
 	owned(buf_fini) struct buf packed = { .secret = true };
 	int code = fs_read(SYSTEM_ORDER, FS_FILE_MAX, &packed, e);
 
@@ -70,14 +111,10 @@ prepare(struct restic *r, struct err *e)
 				    &r->arena, &r->order, e);
 	if (code == 0)
 		code = make_environment(r, e);
+	if (code == 0 && !str_empty(r->order.image_error))
+		code = link_host(r, e);
 	if (code == 0)
-		code = restic_run(r, &version, e);
-	if (code == 0 && r->said.version < VERSION_MIN)
-		return err_set(
-			e, -ENOTSUP,
-			"the image for backups needs restic 0.%d or later: "
-			"choose another with \"swarm update --backup-image\"",
-			VERSION_MIN);
+		code = check_version(r, e);
 	r->version = r->said.version;
 	r->facts.version = arena_strdup(&r->arena, r->said.version_text);
 	return code;
@@ -123,6 +160,8 @@ restic_main(int argc, char **argv)
 		code = restic_save(&r, &e);
 	else if (code == 0 && r.order.verb == BACKUP_RESTORE)
 		code = restic_restore(&r, &e);
+	else if (code == 0 && r.order.verifies)
+		code = restic_verify(&r, &e);
 	else if (code == 0)
 		code = restic_list(&r, &e);
 	if (code < 0)

@@ -153,15 +153,49 @@ restore(struct restic *r, const struct backup_snapshot *s, struct err *e)
 	return code;
 }
 
+static const struct backup_snapshot *
+choose(struct restic *r, struct err *e)
+{
+	if (read_catalog(r, e) < 0)
+		return NULL;
+	r->facts.is_damaged = r->catalog.has_unreadable;
+	/* The numbers of images do not tell, since they share a repository. */
+	if (r->order.kind == BACKUP_OF_IMAGE)
+		r->facts.is_missing_last = catalog_latest(&r->catalog) == NULL;
+	return catalog_choose(&r->catalog, e);
+}
+
+/* restic checks the hash of each part that it reads. */
+int
+restic_verify(struct restic *r, struct err *e)
+{
+	const struct backup_snapshot *s = choose(r, e);
+	own_fd int sink = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	const struct restic_call c = {
+		"verifying",
+		{ "dump", "--quiet", "--no-lock", s != NULL ? s->id : NULL,
+		  r->order.kind == BACKUP_OF_VOLUME ? BACKUP_DATA
+						    : restic_file_name(r) },
+		.out_fd = sink
+	};
+	int code;
+
+	if (s == NULL)
+		return -ENOENT;
+	if (sink < 0)
+		return err_set(e, -EIO, "cannot open /dev/null");
+	code = restic_run(r, &c, e);
+	if (code < 0)
+		return code;
+	r->data_at = s->time;
+	restic_note(r, "verified backup %.8s", s->id);
+	return 0;
+}
+
 int
 restic_restore(struct restic *r, struct err *e)
 {
-	const struct backup_snapshot *s;
-	int code = read_catalog(r, e);
+	const struct backup_snapshot *s = choose(r, e);
 
-	if (code < 0)
-		return code;
-	r->facts.is_damaged = r->catalog.has_unreadable;
-	s = catalog_choose(&r->catalog, e);
 	return s != NULL ? restore(r, s, e) : -ENOENT;
 }

@@ -62,6 +62,7 @@ int restic_restore_tree(struct restic *r, const char *id, const char *dir,
 /* save.c, restore.c */
 int restic_save(struct restic *r, struct err *e);
 int restic_list(struct restic *r, struct err *e);
+int restic_verify(struct restic *r, struct err *e);
 int restic_restore(struct restic *r, struct err *e);
 
 /* files.c: the state and images pass through an unnamed file, so that restic

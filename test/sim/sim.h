@@ -473,7 +473,7 @@ bool runner_follows(const struct host *h, const char *task_id);
 
 void supply_take(struct host *h, const struct supply_order *o);
 /* Fills in the keys of the images that the host gives to others. */
-#define GIVEN_MAX 4
+#define GIVEN_MAX (IMAGES + 4)
 const struct bytes *supply_given(const struct host *h, uint64_t keys[GIVEN_MAX],
 				 struct bytes *ret);
 bool supply_has_content(const struct host *h, const char *id);

@@ -95,7 +95,12 @@ supply_given(const struct host *h, uint64_t keys[GIVEN_MAX], struct bytes *ret)
 		keys[count++] = key_of(UNPUBLISHED_IMAGE);
 	for (size_t i = 0; i < count; i++)
 		keys[count + i] = image_key_loaded(keys[i]);
-	*ret = (struct bytes){ (uint8_t *)keys, 2 * count * sizeof(*keys) };
+	count *= 2;
+	/* Backups export pulled images, too. */
+	for (int i = 0; h->w->backups != NULL && i < IMAGES; i++)
+		if (h->has_image[i] && i != UNPUBLISHED_IMAGE)
+			keys[count++] = key_of(i);
+	*ret = (struct bytes){ (uint8_t *)keys, count * sizeof(*keys) };
 	return ret;
 }
 

@@ -167,6 +167,11 @@ add_task(struct focus *f, const struct task *t)
 {
 	add(f, FOCUS_SERVICE, t->service_name);
 	add_mounts(f, t->spec.container);
+	/* Backups include a container's image and its anonymous volumes, whose
+	 * names are not in the task. */
+	f->is_wide |= t->standalone != NULL && !t->standalone->auto_remove &&
+		      state_cluster(f->state) != NULL &&
+		      state_cluster(f->state)->backup_target != NULL;
 	for (uint32_t i = 0; i < t->holds.count; i++)
 		add(f, FOCUS_VOLUME, t->holds.v[i].name);
 }

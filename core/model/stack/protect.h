@@ -13,7 +13,6 @@
 /* A volume inherits both, and so knows the level of a removed stack. */
 #define LABEL_PROTECT_STACK LABEL_PROTECT ".stack"
 
-#define PROTECT_BACKUPS "@daily"
 #define PROTECT_DRILLS "@weekly"
 
 enum protect_level { PROTECT_OFF = 1, PROTECT_ON, PROTECT_FAILOVER };

@@ -61,6 +61,8 @@ TYPE(backup_order, "BackupOrder",
 	U64(parts, "Parts", 26, 0),
 	BOOL(marks_copy, "MarksCopy", 28, 0),
 	STRING(run, "Run", 29, 0),
+	BOOL(verifies, "Verifies", 30, 0),
+	STRING(image_error, "ImageError", 31, 0),
 	BOOL(probes, "Probes", 27, 0));
 #undef THIS
 

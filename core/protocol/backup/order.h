@@ -18,7 +18,7 @@ struct backup_request {
 	/* RESTORE of a volume that is backed up at the same instant as
 	 * others: */
 	bool together, alone;
-	bool all; /* SAVE of the state: all data, too */
+	bool all; /* a repair of the state includes the volumes, too */
 };
 #define BACKUP_PART_NEEDS_NAME                                                 \
 	"a partial restore cannot replace a volume: use --as with a new name"
@@ -30,6 +30,7 @@ struct backup_request {
 #define BACKUP_CACHE "/cache"
 #define BACKUP_DIRECTORY "/target"
 #define BACKUP_HOME "/root" /* in memory */
+#define BACKUP_HOST "/host" /* see image_error */
 #define BACKUP_HOSTNAME "swarm-backup"
 
 /* The lines of its output begin with one of these. */
@@ -79,6 +80,10 @@ struct backup_order {
 	/* Shared by the backups taken at one instant. RESTORE: empty matches
 	 * any run. */
 	const char *run;
+	bool verifies; /* LIST: read all of the latest backup */
+	/* Why the node cannot get the image with restic. If this is set, the
+	 * task uses the restic of the host, whose root is at BACKUP_HOST. */
+	const char *image_error;
 };
 
 /* The findings of a job, even if it failed. */

@@ -11,7 +11,6 @@
 
 #include "core/base/buf.h"
 #include "core/base/check.h"
-#include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/model/naming.h"
 #include "exec/image/index.h"
@@ -41,6 +40,7 @@ struct planner {
 	const char *prefix;
 	/* From the archive's file name: nginx of nginx.tar; or NULL. */
 	const char *name;
+	bool restores;
 	bool pulled;
 	struct candidate *candidates;
 	size_t candidate_count;
@@ -375,19 +375,6 @@ start_plan(struct planner *p, const struct member *m, size_t layer_count,
 	return 0;
 }
 
-static void
-set_manifest(struct arena *a, struct image_plan *it, const char *type,
-	     const char *text, size_t len)
-{
-	char hex[DIGEST_HEX_LEN + 1];
-
-	digest_of(text, len, hex);
-	it->manifest = text;
-	it->manifest_len = len;
-	it->manifest_type = type;
-	it->manifest_digest = arena_printf(a, DIGEST_PREFIX "%s", hex);
-}
-
 /* A pulled layer may come from another node, as it was before it was
  * compressed, and under any name. Or it is missing. */
 static int
@@ -435,10 +422,11 @@ plan_candidate(struct planner *p, const struct candidate *c, struct err *e)
 	it->blobs = man->layers.v;
 	it->index = c->index;
 	it->index_len = c->index_len;
-	set_manifest(p->a, it,
-		     str_or(man->media_type,
-			    str_or(c->d->media_type, OCI_MEDIA_MANIFEST)),
-		     c->text, c->len);
+	archive_set_manifest(
+		p->a, it,
+		str_or(man->media_type,
+		       str_or(c->d->media_type, OCI_MEDIA_MANIFEST)),
+		c->text, c->len);
 	return 0;
 }
 
@@ -466,38 +454,34 @@ plan_layout(struct planner *p, struct err *e)
 
 /* ---- manifest.json --------------------------------------------------- */
 
-static void
-add_descriptor(struct json *w, const char *type, const struct member *m)
+/* Reads a manifest of the image, other than the one that saving has written. */
+static int
+read_original(struct planner *p, const char *digest, const char *id,
+	      struct candidate *ret, struct err *e)
 {
-	char digest[DIGEST_TEXT_LEN + 1];
+	const struct member *m;
+	int r = need_blob(p, &(struct oci_descriptor){ .digest = digest },
+			  "manifest", &m, e);
 
-	memcpy(digest, DIGEST_PREFIX, sizeof(DIGEST_PREFIX) - 1);
-	memcpy(digest + sizeof(DIGEST_PREFIX) - 1, m->hex, sizeof(m->hex));
-	json_open(w, '{');
-	json_put_str(w, "mediaType", type);
-	json_put_str(w, "digest", digest);
-	json_put_u64(w, "size", m->size);
-	json_close(w, '}');
+	if (r == 0)
+		r = read_json(p, m, &oci_manifest_type, &ret->manifest, e);
+	if (r != 0)
+		return r;
+	if (!str_eq(ret->manifest.config.digest, id))
+		return err_set(
+			e, -EPROTO,
+			"the manifest %s describes another image than %s",
+			digest, id);
+	return text_of(p, m, &ret->text, &ret->len, e);
 }
 
-void
-archive_make_manifest(struct image_plan *it, struct arena *a)
+static void
+use_manifest(struct planner *p, const struct candidate *c,
+	     struct image_plan *it)
 {
-	owned(buf_fini) struct buf text = { 0 };
-	struct json w = { .out = &text };
-
-	json_open(&w, '{');
-	json_put_u64(&w, "schemaVersion", 2);
-	json_put_str(&w, "mediaType", OCI_MEDIA_MANIFEST);
-	json_key(&w, "config");
-	add_descriptor(&w, OCI_MEDIA_CONFIG, it->config);
-	json_put_open(&w, "layers", '[');
-	for (uint32_t i = 0; i < it->image.rootfs.diff_ids.count; i++)
-		add_descriptor(&w, OCI_MEDIA_LAYER, it->layers[i]);
-	json_close(&w, ']');
-	json_close(&w, '}');
-	set_manifest(a, it, OCI_MEDIA_MANIFEST,
-		     arena_strndup(a, text.p, text.len), text.len);
+	archive_set_manifest(p->a, it,
+			     str_or(c->manifest.media_type, OCI_MEDIA_MANIFEST),
+			     c->text, c->len);
 }
 
 /* Gives the image the digest of its original manifest, if the archive has it;
@@ -507,29 +491,49 @@ find_pinned(struct planner *p, const struct candidate *c, struct image_plan *it,
 	    struct err *e)
 {
 	const char *name = kvs_get(&c->d->annotations, OCI_ANNOTATION_PINNED);
-	struct oci_manifest original;
-	const struct member *m;
+	struct candidate original = { 0 };
 	struct image_ref ref;
 	int r;
 
 	if (name == NULL)
 		return 0;
-	r = image_ref_parse(name, p->a, &ref, e);
-	if (r == 0)
-		r = need_blob(p,
-			      &(struct oci_descriptor){ .digest = ref.digest },
-			      "manifest", &m, e);
-	if (r == 0)
-		r = read_json(p, m, &oci_manifest_type, &original, e);
+	r = image_ref_parse(name, p->a, &ref, e)
+		    ?: read_original(p, ref.digest, it->id, &original, e);
 	if (r != 0)
 		return r;
-	if (!str_eq(original.config.digest, it->id))
-		return err_set(
-			e, -EPROTO,
-			"the manifest %s describes another image than %s",
-			ref.digest, it->id);
 	it->repo_digest = name_digested(&ref, ref.digest, p->a);
-	return text_of(p, m, &it->index, &it->index_len, e);
+	it->index = original.text;
+	it->index_len = original.len;
+	return 0;
+}
+
+/* Makes the image what it was after its pull, so that its tag still follows the
+ * registry; see OCI_ANNOTATION_PULLED. */
+static int
+find_pulled(struct planner *p, const struct kvs *notes, struct image_plan *it,
+	    struct err *e)
+{
+	const char *manifest = kvs_get(notes, OCI_ANNOTATION_PULLED_MANIFEST);
+	const struct member *index = NULL;
+	struct candidate original = { 0 };
+	struct image_ref ref;
+	int r = image_ref_parse(kvs_get(notes, OCI_ANNOTATION_PULLED), p->a,
+				&ref, e);
+
+	if (r == 0)
+		r = find_blob(p,
+			      &(struct oci_descriptor){ .digest = ref.digest },
+			      &index, e);
+	if (r == 0 && manifest != NULL)
+		r = read_original(p, manifest, it->id, &original, e);
+	if (r != 0)
+		return r;
+	if (manifest != NULL)
+		use_manifest(p, &original, it);
+	it->pulled = true;
+	it->repo_digest = name_digested(&ref, ref.digest, p->a);
+	return index != NULL ? text_of(p, index, &it->index, &it->index_len, e)
+			     : 0;
 }
 
 static int
@@ -540,9 +544,10 @@ find_manifest(struct planner *p, struct image_plan *it, struct err *e)
 
 		if (!str_eq(c->manifest.config.digest, it->id))
 			continue;
-		set_manifest(p->a, it,
-			     str_or(c->manifest.media_type, OCI_MEDIA_MANIFEST),
-			     c->text, c->len);
+		use_manifest(p, c, it);
+		if (p->restores &&
+		    kvs_get(&c->d->annotations, OCI_ANNOTATION_PULLED) != NULL)
+			return find_pulled(p, &c->d->annotations, it, e);
 		return find_pinned(p, c, it, e);
 	}
 	archive_make_manifest(it, p->a);
@@ -729,6 +734,15 @@ archive_plan(const struct spool *s, const char *name, struct arena *a,
 	     struct archive_plan *ret, struct err *e)
 {
 	struct planner p = { .s = s, .a = a, .name = name };
+
+	return plan_archive(&p, ret, e);
+}
+
+int
+archive_plan_restore(const struct spool *s, struct arena *a,
+		     struct archive_plan *ret, struct err *e)
+{
+	struct planner p = { .s = s, .a = a, .restores = true };
 
 	return plan_archive(&p, ret, e);
 }

@@ -59,10 +59,17 @@ struct archive_plan {
 int archive_plan(const struct spool *s, const char *name, struct arena *a,
 		 struct archive_plan *ret, struct err *e);
 
+/* text is borrowed. */
+void archive_set_manifest(struct arena *a, struct image_plan *it,
+			  const char *type, const char *text, size_t len);
 /* Creates a manifest for an image without one. It depends on the configuration
  * and the layers only, so the image has the same digest wherever it is
  * loaded. */
 void archive_make_manifest(struct image_plan *it, struct arena *a);
+
+/* Plans an archive from a backup, which may say that an image was pulled. */
+int archive_plan_restore(const struct spool *s, struct arena *a,
+			 struct archive_plan *ret, struct err *e);
 
 /* Plans a pulled image, whose layers may be missing. */
 int archive_plan_pull(const struct spool *s, struct arena *a,

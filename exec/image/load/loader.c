@@ -233,6 +233,8 @@ read_images(struct loader *l, struct err *e)
 	r = loader_read(l, e);
 	if (r < 0)
 		return r;
+	if (l->config->order.restores)
+		return archive_plan_restore(s, &l->a, &l->plan, e);
 	return l->config->source != 0 ? archive_plan_pull(s, &l->a, &l->plan, e)
 				      : archive_plan(s, l->config->order.name,
 						     &l->a, &l->plan, e);

@@ -164,9 +164,10 @@ fill_layers(struct loader *l, struct image_index *index,
 }
 
 static void
-put_name(struct loader *l, struct image_index *index, const char *id,
-	 const char *name)
+put_name(struct loader *l, struct image_index *index,
+	 const struct image_plan *it, const char *name)
 {
+	const char *id = it->id;
 	struct image_record *was = index_untag(index, name), *now;
 
 	if (was != NULL && !str_eq(was->id, id) && l->config->source == 0 &&
@@ -182,7 +183,7 @@ put_name(struct loader *l, struct image_index *index, const char *id,
 						 was->id) });
 	now = index_image(index, id);
 	strings_add(&now->tags, &l->a, name);
-	if (l->config->source == 0)
+	if (l->config->source == 0 && !it->pulled)
 		now->tagged_at = clock_wall_ns();
 	else
 		now->pulled_at = clock_wall_ns();
@@ -209,7 +210,7 @@ put_names(struct loader *l, struct image_index *index,
 
 		if (name == NULL)
 			continue;
-		put_name(l, index, it->id, name);
+		put_name(l, index, it, name);
 		if (it->repo_digest == NULL &&
 		    image_ref_parse(name, &l->a, &ref, &ignored) == 0)
 			strings_add(&record->digests, &l->a,

@@ -48,6 +48,52 @@ backup_set_target(struct cli *cli, const struct backup_target *t,
 	return backup_post(cli, "/backups/target", buf_cstr(&body), ret_run, e);
 }
 
+/* Returns 0 if this host does not have the image. */
+static int64_t
+image_bytes(struct cli *cli, const char *name)
+{
+	json_auto_t *image = NULL;
+	struct err ignored;
+
+	if (cli_get(cli,
+		    arena_printf(
+			    &cli->arena, "/images/%s/json",
+			    cli_escape(cli, text_image(&cli->arena, name))),
+		    &image, &ignored) < 0)
+		return 0;
+	return tree_i64(image, "Size");
+}
+
+/* The target is set, so a failure here is no failure of the command. */
+static void
+put_extent(struct cli *cli)
+{
+	json_auto_t *it = NULL;
+	size_t volumes = 0, images = 0, i;
+	int64_t bytes;
+	struct err ignored;
+	json_t *s;
+
+	if (cli_get(cli, "/backups/target", &it, &ignored) < 0)
+		return;
+	bytes = tree_i64(it, "VolumeSize");
+	json_array_foreach(tree_get(it, "Series"), i, s)
+	{
+		const char *kind = tree_str(s, "Of.Kind");
+
+		volumes += str_eq(kind, "volume") &&
+			   tree_get(s, "ScheduledAt") != NULL;
+		images += str_eq(kind, "image");
+		if (str_eq(kind, "image"))
+			bytes += image_bytes(cli, tree_str(s, "Of.Name"));
+	}
+	fprintf(cli->out,
+		"Backups include %zu volume%s and %zu image%s: at least %s "
+		"before compression.\n",
+		volumes, volumes == 1 ? "" : "s", images,
+		images == 1 ? "" : "s", text_size(&cli->arena, bytes));
+}
+
 static int
 cmd_backup_target_set(struct cli *cli, const struct parsed *p)
 {
@@ -60,10 +106,14 @@ cmd_backup_target_set(struct cli *cli, const struct parsed *p)
 	    backup_need_key(cli, &e) < 0 ||
 	    backup_set_target(cli, &t, &run, &e) < 0)
 		return cli_fail_err(cli, &e);
-	if (str_empty(run) || backup_await(cli, p, run) == CLI_OK)
-		return CLI_OK;
-	return cli_fail(cli, "The backup target is set, but is not working "
-			     "yet. The cluster keeps retrying.");
+	if (!str_empty(run) && backup_await(cli, p, run) != CLI_OK)
+		return cli_fail(cli,
+				"The backup target is set, but is not "
+				"working yet. The cluster keeps retrying.");
+	if (!str_empty(run) && !flag_bool(p, "quiet") &&
+	    !flag_bool(p, "detach"))
+		put_extent(cli);
+	return CLI_OK;
 }
 
 static int

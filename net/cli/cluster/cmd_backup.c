@@ -205,25 +205,20 @@ write_file(struct cli *cli, const struct parsed *p, const char *path)
 static int
 cmd_backup_create(struct cli *cli, const struct parsed *p)
 {
-	const struct backup_request r = { BACKUP_SAVE,
-					  .options.repairs =
-						  flag_bool(p, "repair"),
-					  .all = flag_bool(p, "all") };
-	int rc;
+	const bool repairs = flag_bool(p, "repair"), all = flag_bool(p, "all");
 
-	if (flag_given(p, "output") && (r.options.repairs || r.all))
+	if (flag_given(p, "output") && (repairs || all))
 		return cli_fail(
 			cli,
 			"--%s only applies to the backup target: omit --output",
-			r.all ? "all" : "repair");
+			all ? "all" : "repair");
 	if (flag_given(p, "output"))
 		return write_file(cli, p, flag_str(p, "output"));
-	rc = backup_do(cli, p, &r);
-	if (rc == CLI_OK && !r.all && !flag_bool(p, "quiet") &&
-	    !flag_bool(p, "detach"))
-		fputs("No volumes were backed up: add --all to include them.\n",
-		      cli->err);
-	return rc;
+	/* A leader of the previous release has to be asked for the volumes. */
+	return backup_do(cli, p,
+			 &(struct backup_request){ BACKUP_SAVE,
+						   .options.repairs = repairs,
+						   .all = all || !repairs });
 }
 
 static int
@@ -359,8 +354,7 @@ cmd_backup_show(struct cli *cli, const struct parsed *p)
 
 static const struct flag backup_create_flags[] = {
 	FLAG("all", 'a', FLAG_BOOL,
-	     "Also back up every volume and bind mount that a service writes "
-	     "to"),
+	     "With --repair, also repair the backups of volumes"),
 	DETACH("the backup is stored"),
 	FLAG("output", 'o', FLAG_STRING,
 	     "Write to this file instead of the backup target; - is standard "
@@ -382,8 +376,8 @@ const struct command backup_commands[] = {
 	GROUP("backup", "Back up the cluster's state and data",
 	      "swarm backup create -o cluster.backup"),
 	{ "backup create", NULL, "[OPTIONS]",
-	  "Back up the cluster's state, and with --all its data",
-	  "swarm backup create --all", FLAG_ARRAY(backup_create_flags), 0, 0, 0,
+	  "Back up the cluster's state, volumes and images",
+	  "swarm backup create", FLAG_ARRAY(backup_create_flags), 0, 0, 0,
 	  cmd_backup_create },
 	{ "backup key", NULL, "[OPTIONS]",
 	  "Print the recovery key, creating it on first use",

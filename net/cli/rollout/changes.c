@@ -1,7 +1,11 @@
 /* changes.c - shows what an upgrade changes for the cluster, and asks. */
 #include "core/rollout/changes.h"
 
+#include <errno.h>
+
+#include "core/model/backup_policy.h"
 #include "net/cli/rollout/rollout.h"
+#include "net/cli/tree.h"
 
 static int
 get_objects(struct cli *cli, const char *path, const struct type *t,
@@ -24,6 +28,20 @@ get_objects(struct cli *cli, const char *path, const struct type *t,
 }
 
 static int
+get_backups(struct cli *cli, struct holdings *h, struct err *e)
+{
+	json_auto_t *target = NULL, *swarm = NULL;
+	const int r = cli_get(cli, "/backups/target", &target, e)
+			      ?: cli_get(cli, "/swarm", &swarm, e);
+
+	h->has_default_backups =
+		r == 0 && !tree_bool(target, "Target.ReadOnly") &&
+		json_object_get(tree_get(swarm, "Spec.Labels"), LABEL_BACKUP) ==
+			NULL;
+	return r == -ENOENT ? 0 : r;
+}
+
+static int
 find(struct cli *cli, const struct release_change *table, bool is_ahead,
      struct changed_list *ret, struct err *e)
 {
@@ -38,6 +56,8 @@ find(struct cli *cli, const struct release_change *table, bool is_ahead,
 	if (!changes_exist(table, from))
 		return 0;
 	r = get_objects(cli, "/services", &service_type, &h.services, e);
+	if (r == 0)
+		r = get_backups(cli, &h, e);
 	if (r == 0)
 		*ret = changes_since(table, from, &h, &cli->arena);
 	return r;

@@ -145,7 +145,7 @@ start(struct daemon *d, const struct request *r,
 		u->bytes_before = images_bytes(d->images);
 		u->bytes_max = config->order.bytes_max;
 		u->is_pull = config->order.pulls;
-		u->is_restored = r->user_id == NULL && r->params.restored;
+		u->is_restored = config->order.restores;
 		if (!str_empty(name) && strchr(name, '@') == NULL)
 			strings_add(&u->names, &u->record->arena, name);
 		pending_add(d, &u->request, r->id, &ops);
@@ -257,6 +257,7 @@ api_image_upload(struct daemon *d, const struct request *r)
 	struct image_load_config c = {
 		.order = { .name = str_or(r->params.name, ""),
 			   .quiet = r->params.quiet,
+			   .restores = r->user_id == NULL && r->params.restored,
 			   .user = r->role == USER_DEPLOYER ? r->login : NULL },
 	};
 	owned(arena_fini) struct arena a = { 0 };

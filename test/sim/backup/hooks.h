@@ -4,7 +4,7 @@
 
 #include "test/sim/sim.h"
 
-#define UNPUBLISHED_IMAGE 2 /* counts as loaded, so it is backed up */
+#define UNPUBLISHED_IMAGE 2 /* counts as loaded, so only a backup has it */
 
 void backups_init(struct world *w);
 void backups_fini(struct world *w);

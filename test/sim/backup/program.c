@@ -65,10 +65,10 @@ program_note_task(struct host *h, struct container *c, const struct task *t)
 	a = backup_arena(h->w);
 	p = c->program = arena_alloc(a, sizeof(*p));
 	*p = (struct program){ h, b->cluster, arena_strdup(a, c->task_id),
-			       str_starts(spec->image, SYSTEM_OWN_IMAGE),
+			       spec->secrets.count == 0,
 			       .where = TARGET_REMOTE };
 	*array_push(&b->programs, a) = p;
-	if (p->is_hook) {
+	if (str_starts(spec->image, SYSTEM_OWN_IMAGE)) {
 		c->image = BUILT_IN_IMAGE;
 		h->has_image[BUILT_IN_IMAGE] = true;
 	}
@@ -176,6 +176,15 @@ program_begin(struct container *c)
 		world_at(w, NULL, w->us, ask_state, p, 0);
 }
 
+static bool *
+has_ordered_image(const struct program *p)
+{
+	const char *name = strstr(p->order.image, "img:");
+
+	check(name != NULL);
+	return &p->host->has_image[name[strlen("img:")] - '0'];
+}
+
 /* With the mode live, the user has accepted that the files change. */
 const char *
 program_read(struct program *p, struct files *ret)
@@ -185,8 +194,7 @@ program_read(struct program *p, struct files *ret)
 	if (p->order.kind == BACKUP_OF_STATE)
 		return p->state.len == 0 ? "the daemon gives no state" : NULL;
 	if (p->order.kind == BACKUP_OF_IMAGE)
-		return p->host->has_image[UNPUBLISHED_IMAGE] ? NULL
-							     : "no such image";
+		return *has_ordered_image(p) ? NULL : "no such image";
 	if (c == NULL)
 		return "some files could not be read";
 	mounts_write(p->host);
@@ -236,7 +244,7 @@ program_write(struct program *p, const struct snapshot *s)
 	struct copy *c = copies_get(p->host, p->inode);
 
 	if (p->order.kind == BACKUP_OF_IMAGE) {
-		p->host->has_image[UNPUBLISHED_IMAGE] = true;
+		*has_ordered_image(p) = true;
 		host_poke(p->host, EVENT_IMAGES);
 	}
 	if (why != NULL || p->order.kind != BACKUP_OF_VOLUME)

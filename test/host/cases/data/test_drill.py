@@ -136,13 +136,13 @@ def test_one_command_saves_all_and_one_list_shows_it():
     with Cluster(1) as c:
         s = Shop(c, is_protected=False)
         backups.to_directory(c)
+        s.m.swarm("update", "--backup-volumes", "off")
         s.version(1)
         s.write("saved")
-        check_in("No volumes were backed up", s.m.swarm("backup", "create", stderr=True))
         s.m.swarm("volume", "backup", "shop_files")
         check_in("shop_rows", s.m.swarm("backup", "drill", "shop", ok=False))
         check_in("did you mean shop_rows", s.m.swarm("volume", "backups", "rows", ok=False))
-        s.m.swarm("backup", "create", "--all")
+        s.m.swarm("backup", "create")
         rows = s.m.swarm("backup", "ls", "--all", "--format", "{{.Stack}}:{{.Of}}")
         check(list(dict.fromkeys(rows.splitlines())) ==
               [":state", "shop:volume shop_files", "shop:volume shop_rows"], rows)

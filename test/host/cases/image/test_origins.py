@@ -106,7 +106,7 @@ def deploy_on(m, c, hub):
 @long
 @real_timeouts
 def test_each_origin_survives_a_power_cut_and_a_restore():
-    """Follows the README. Backups leave out the images that a registry has."""
+    """Follows the README."""
     with Cluster() as c:
         hub = reachable(c.dir)
         c.build(3, 0)

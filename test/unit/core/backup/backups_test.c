@@ -7,6 +7,8 @@
 
 #include "core/api/problems/problems.h"
 #include "core/base/rand.h"
+#include "core/model/naming.h"
+#include "core/model/point.h"
 #include "core/protocol/backup/order.h"
 #include "test/unit/core/manager/cluster.h"
 
@@ -328,7 +330,7 @@ T(without_a_schedule_only_a_failure_that_nobody_saw_is_a_problem)
 	begin(&c, "live", NULL);
 	s = object_clone(state_named(c.state, OBJECT_SERVICE, "db"));
 	s->spec.labels =
-		kvs_with(&s->spec.labels, object_arena(s), LABEL_BACKUP, NULL);
+		kvs_with(&s->spec.labels, object_arena(s), LABEL_BACKUP, "off");
 	ct_put(&c, s, TX_ANY);
 	ct_settle(&c);
 	save_by_hand(&c, false, TASK_FAILED);
@@ -337,6 +339,129 @@ T(without_a_schedule_only_a_failure_that_nobody_saw_is_a_problem)
 	OK(has_problem(&c, "backup-failed"));
 	save_by_hand(&c, true, TASK_COMPLETE);
 	OK(!has_problem(&c, "backup-failed"));
+}
+
+static void
+set_label(struct cluster_test *c, const char *key, const char *value)
+{
+	struct service *s = ct_service_edit(c, "db");
+
+	s->spec.labels = kvs_with(&s->spec.labels, object_arena(s), key, value);
+	ct_service_put(c, s);
+}
+
+static unsigned
+scheduled_volumes(const struct cluster_test *c)
+{
+	unsigned count = 0;
+
+	state_each (struct backup_series, s, c->state, OBJECT_SERIES)
+		count += s->of.kind == BACKUP_OF_VOLUME && s->scheduled_at != 0;
+	return count;
+}
+
+T(volumes_in_use_have_a_schedule_unless_a_label_declines)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct cluster *cluster;
+
+	begin(&c, "live", NULL);
+	set_label(&c, LABEL_BACKUP, "off");
+	EQ(scheduled_volumes(&c), 0);
+	set_label(&c, LABEL_BACKUP, NULL);
+	EQ(scheduled_volumes(&c), 2);
+	set_label(&c, LABEL_PREVIEW, "shop");
+	EQ(scheduled_volumes(&c), 0);
+	set_label(&c, LABEL_PREVIEW, NULL);
+	(void)backups_within(&c, 480, TASK_FAILED);
+	OK(has_problem(&c, "backup-too-old"));
+	cluster = object_clone(state_cluster(c.state));
+	cluster->spec.labels =
+		kvs_with(&cluster->spec.labels, object_arena(cluster),
+			 LABEL_BACKUP, "off");
+	ct_put(&c, cluster, TX_ANY);
+	ct_settle(&c);
+	EQ(scheduled_volumes(&c), 0);
+}
+
+T(a_backup_of_the_state_includes_the_volumes_for_any_client)
+{
+	owned(ct_fini) struct cluster_test c;
+
+	begin(&c, "live", NULL);
+	EQ(ask(&c, OP_BACKUP_JOB_NEW, "", "{\"Verb\":\"backup\"}"), 201);
+	EQ(finish_all(&c, TASK_COMPLETE, "backup-job"), 3);
+}
+
+static void
+mount_host_path(struct cluster_test *c, const char *path)
+{
+	struct service *s = ct_service_new(path + 1, 1);
+
+	*array_add(&s->spec.task.container->mounts, object_arena(s)) =
+		(struct mount){ MOUNT_BIND, path, "/x", .read_only = true };
+	ct_service_put(c, s);
+}
+
+T(a_path_of_the_host_that_no_backup_has_is_a_problem)
+{
+	owned(ct_fini) struct cluster_test c;
+	const struct volume_report r = {
+		.paths = { (struct path_fact[]){
+				   { "/etc/hosts", .exists = true },
+				   { "/srv", .exists = true } },
+			   2 },
+		.cut = true
+	};
+
+	begin(&c, "live", NULL);
+	mount_host_path(&c, "/etc/hosts");
+	controllers_volumes(c.controllers, "node1", &r);
+	ct_settle(&c);
+	(void)finish_all(&c, TASK_COMPLETE, "");
+	OK(!has_problem(&c, "backup-incomplete"));
+	mount_host_path(&c, "/srv");
+	(void)finish_all(&c, TASK_COMPLETE, "");
+	OK(has_problem(&c, "backup-incomplete"));
+}
+
+static void
+report_images(struct cluster_test *c, const char *image)
+{
+	uint64_t key = 0;
+	const struct bytes keys = { (const uint8_t *)&key, sizeof(key) };
+
+	OK(image_ref_key(image, &key));
+	controllers_images(c->controllers, "node1", &keys);
+	controllers_given(c->controllers, "node1", &keys);
+	ct_settle(c);
+}
+
+static const struct backup_series *
+series_named(const struct cluster_test *c, const char *name)
+{
+	return state_all_named(c->state, OBJECT_SERIES, name).v[0];
+}
+
+T(a_pulled_image_is_backed_up_and_a_missing_one_is_a_problem)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct service *s;
+
+	begin(&c, "live", NULL);
+	report_images(&c, "whoami");
+	(void)finish_all(&c, TASK_COMPLETE, "backup-job");
+	OK(series_named(&c, "whoami")->good_at != 0);
+	OK(series_named(&c, "whoami")->tries_registry);
+	s = ct_service_new("job", 0);
+	s->spec.task.container->image = "absent";
+	ct_service_put(&c, s);
+	EQ(series_named(&c, "absent")->good_at, 0);
+	for (int i = 0; i < 33; i++) {
+		OK(i > 30 || !has_problem(&c, "backup-failed"));
+		ct_wait_ms(&c, MINUTE_MS);
+	}
+	OK(has_problem(&c, "backup-failed"));
 }
 
 T(only_the_schedule_stops_a_service)

@@ -110,6 +110,13 @@ static const char *const retired_tags[] = {
 /* Fields that this release adds without SINCE(), as "Table.Field", each below
  * the reason why the previous release can do without it. */
 static const char *const unmarked[] = {
+	/* Without it, tasks wait for the restore of their image. */
+	"BackupSeries.TriesRegistry",
+	/* Without it, the job only lists the backups. */
+	"BackupJob.Verifies",
+	"BackupOrder.Verifies",
+	/* Without it, the job fails for lack of restic, as it did before. */
+	"BackupOrder.ImageError",
 	/* An older leader says nothing about the hosts' firewalls. */
 	"ChecksReport.Exposed", "ExposedPort.Number", "ExposedPort.IsUDP",
 	"ExposedPort.Address", "ExposedPort.Verdict",

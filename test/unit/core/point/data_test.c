@@ -569,8 +569,14 @@ T(the_first_sync_after_a_move_is_routine_for_half_a_minute)
 T(volumes_that_were_saved_together_stay_together_without_a_schedule)
 {
 	owned(shop_close) struct shop s;
+	struct cluster *c;
+	int64_t before;
 
 	shop_open(&s);
+	c = object_clone(state_cluster(s.c.state));
+	c->spec.labels =
+		kvs_with(&c->spec.labels, object_arena(c), LABEL_BACKUP, "off");
+	ct_put(&s.c, c, TX_ANY);
 	shop_do(&s, "POST /stacks/blog/deploy",
 		STACK("blog",
 		      SERVICE("blog", "db", "blog_rows", "", "1") "," SERVICE(
@@ -585,8 +591,9 @@ T(volumes_that_were_saved_together_stay_together_without_a_schedule)
 	   409);
 	SAYS(&s, "--together");
 	shop_do(&s, "DELETE /stacks/blog", NULL);
-	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\",\"All\":true}");
-	SAYS(&s, "swarm volume backup blog_rows --on");
+	before = series_of(&s, "blog_rows")->good_at;
+	shop_do(&s, "POST /backups/jobs", "{\"Verb\":\"backup\"}");
+	OK(series_of(&s, "blog_rows")->good_at > before);
 }
 
 T(a_restored_cluster_does_not_undo_the_choice_of_an_earlier_backup)

@@ -586,3 +586,18 @@ T(a_primary_that_is_fenced_or_stopped_needs_no_flag)
 		EQ(shop_ask(&s, PROMOTE, NULL), 200);
 	}
 }
+
+T(a_restore_test_that_cannot_begin_becomes_a_problem)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	shop_do(&s, "POST /stacks/drill-blog/deploy",
+		STACK("drill-blog",
+		      SERVICE("drill-blog", "db", "other", "", "1")));
+	shop_do(&s, DEPLOY, blog(&s, 1));
+	shop_do(&s, "POST /backups/jobs", SAVE_OF("rows"));
+	OK(shop_problem(&s, "drill-overdue") == NULL);
+	ct_wait_ms(&s.c, UINT64_C(7) * 3600 * 1000);
+	OK(shop_problem(&s, "drill-overdue") != NULL);
+}

@@ -85,6 +85,25 @@ T(protected_data_without_room_or_standby_is_listed)
 	   others + 2);
 }
 
+T(a_volume_that_gets_its_first_backups_is_listed)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct service *s = (struct service *)service("db", NULL, false, &a);
+	const void *const one[] = { s };
+	struct holdings h = { .services = { one, 1 } };
+	uint32_t others;
+
+	*array_add(&s->spec.task.container->mounts, &a) =
+		(struct mount){ MOUNT_VOLUME, "data", .target = "/data" };
+	others = changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count;
+	h.has_default_backups = true;
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 1);
+	s->spec.labels = kvs_with(&s->spec.labels, &a, "swarm.backup", "off");
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others);
+}
+
 T(silent_changes_are_reported_until_they_are_accepted)
 {
 	owned(arena_fini) struct arena a = { 0 };
@@ -92,7 +111,7 @@ T(silent_changes_are_reported_until_they_are_accepted)
 					    release_name(RELEASE_PREVIOUS) };
 	const void *const nodes[] = { &node };
 	const void *one[] = { service("web", NULL, false, &a) };
-	const struct holdings h = { { nodes, 1 }, { one, 1 } };
+	const struct holdings h = { { nodes, 1 }, .services = { one, 1 } };
 
 	EQ(changes_since(table, RELEASE_PREVIOUS, &h, &a).count, 1);
 	OK(changes_describe_silent(table, &h, &a) == NULL);
