@@ -154,7 +154,7 @@ put_jump(struct nft *n, const char *const chains[2], const struct held_port *p,
 	if (p->at.bits != 0)
 		nft_destination(n, p->at.address, p->at.bits);
 	nft_load_port(n, 0);
-	nft_in_set(n, map);
+	nft_load_by(n, map); /* before Linux 6.5, a map is no set */
 	nft_jump(n, chains[1]);
 	nft_rule_end(n);
 }
