@@ -280,7 +280,7 @@ const struct promise checks_promises[] = {
 	  "its runtime, sysctls, routes and clock", host_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_HOST_UNFIT, PROBLEM_DISK_FULL,
 	    PROBLEM_TASK_STOPPED, "clock-wrong", "checks-overdue" } },
-	{ "ports", OBJECT_NODE, "its ports are reachable from outside",
+	{ "ports", OBJECT_NODE, "its ports answer other machines",
 	  "an inbound connection from outside", ports_proved,
 	  { PROBLEM_HOST_DOWN, PROBLEM_PORT_BLOCKED, PROBLEM_VISITORS_LOST,
 	    "checks-overdue" } },

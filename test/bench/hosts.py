@@ -204,8 +204,8 @@ class Unix(http.client.HTTPConnection):
 class Daemon:
     """A swarm daemon on a host."""
 
-    def __init__(self, net, host, *args):
-        self.host, self.args = host, args
+    def __init__(self, net, host, *args, program=SWARM):
+        self.host, self.args, self.program = host, args, program
         self.dir = os.path.join(net.dir, host.name)
         self.root = os.path.join(self.dir, "root")
         self.run_dir = os.path.join(self.dir, "run")
@@ -218,7 +218,7 @@ class Daemon:
     def start(self, wait=True):
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(
-                self.host.inside([SWARM, "daemon", "--root", self.root,
+                self.host.inside([self.program, "daemon", "--root", self.root,
                                   "--run", self.run_dir, *self.args]),
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         if wait:

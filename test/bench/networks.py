@@ -147,10 +147,11 @@ def tasks_of(daemon, service, count, seconds=60):
     return wait_for(f"{count} tasks of {service}", look, seconds)
 
 
-def cluster(net):
+def cluster(net, members=None, program=hosts.SWARM):
     """Makes a cluster of a manager and workers, each with a published task on
     the overlay network "wide". Returns the daemons and their tasks."""
-    daemons = [Daemon(net, h).start() for h in net.hosts]
+    daemons = [Daemon(net, h, program=program).start()
+               for h in members or net.hosts]
     daemons[0].init()
     for d in daemons[1:]:
         d.join(daemons[0], "Worker")
@@ -307,6 +308,37 @@ def mesh():
         compare_calls("mesh", ("by hand", "ours"), [
             way(os.getpid(), ip, PUBLISHED + 1),
             way(os.getpid(), ip, PUBLISHED)], 2 * SECONDS)
+
+
+VISITOR = "198.51.100.7"
+FIREWALL = f"""table inet wall {{ chain input {{ type filter hook input priority 0;
+    ct state established,related accept; tcp dport {PUBLISHED} accept;
+    ip saddr {VISITOR} drop; }}; }}"""
+
+
+def public_mesh():
+    """The same from a public address, which the host's firewall has to admit:
+    this program and the last release, each in a cluster of its own."""
+    import releases  # needs the path that run sets
+    with Net(4) as net, Spaces() as s:
+        pairs = net.hosts[:2], net.hosts[2:]
+        command("ip", "addr", "add", VISITOR + "/32", "dev", "lo")
+        tasks = []
+        for pair, program in zip(pairs, (releases.program(releases.LAST), hosts.SWARM)):
+            tasks += cluster(net, pair, program)[1]
+            command("ip", "route", "add", pair[0].ip, "dev", net.bridge, "src", VISITOR)
+            sh(f"ip route add {VISITOR} via {hosts.NET}254; nft '{FIREWALL}'",
+               *pair[0].inside([]))
+        s.serve(*[way(t.pid, "0.0.0.0") for t in tasks])
+        for entry, _ in pairs:
+            wait_for(f"{entry.ip} answers", lambda h=entry: answered(h.ip, PUBLISHED))
+        if "dup to" not in command(*pairs[1][0].inside(["nft", "list", "ruleset"])):
+            raise Failed("the port bypasses the firewall")
+        last, ours = wire("calls", 4 * SECONDS, CLIENTS, *(
+            way(os.getpid(), entry.ip, PUBLISHED) for entry, _ in pairs))
+        say("public mesh, last release: connections a second", f"{last['rate']:.0f}")
+        say("public mesh, ours: connections a second", f"{ours['rate']:.0f}")
+        say("public mesh, ours / last release", f"{ours['ratio']:.3f}", "at least 0.9")
 
 
 # ---- a VIP, and the number of services ----------------------------------

@@ -29,8 +29,8 @@ def flags(ports, mode="ingress"):
         for word in ("-p", f"{spec},mode={mode}")]
 
 
-def visit(ip, port, source=VISITOR):
-    return net.reaches(None, ip, port, source=source)
+def visit(ip, port, source=VISITOR, seconds=2):
+    return net.reaches(None, ip, port, source, seconds)
 
 
 def visit_udp(ip, port, say=b"x", source=VISITOR, seconds=0.5):
@@ -40,14 +40,16 @@ def visit_udp(ip, port, say=b"x", source=VISITOR, seconds=0.5):
         return None
 
 
-def is_open(ip, port, source=VISITOR):
-    reply = wait_for(f"{source} reaches {ip}:{port}", lambda: visit(ip, port, source))
+def is_open(ip, port, source=VISITOR, seconds=2):
+    reply = wait_for(f"{source} reaches {ip}:{port}",
+                     lambda: visit(ip, port, source, seconds))
     check(reply.seen == source, f"the task sees {reply.seen}")
 
 
-def is_closed(ip, port, source=VISITOR):
+def is_closed(ip, port, source=VISITOR, seconds=0.5):
     """Not even the handshake succeeds."""
-    with net.socket_in(None, source=source, seconds=0.5, family=net.family_of(ip)) as s:
+    with net.socket_in(None, source=source, seconds=seconds,
+                       family=net.family_of(ip)) as s:
         check(s.connect_ex((ip, port)) != 0, f"{source} reaches {ip}:{port}")
 
 
