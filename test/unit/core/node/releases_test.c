@@ -110,6 +110,13 @@ static const char *const retired_tags[] = {
 /* Fields that this release adds without SINCE(), as "Table.Field", each below
  * the reason why the previous release can do without it. */
 static const char *const unmarked[] = {
+	/* It behaves as it always did, and the next leader records the ports
+	 * and sockets that are in use then. */
+	"Cluster.KeptAccess",
+	/* The next leader learns it again from the node's report. */
+	"Node.HasPublicAddr",
+	/* It opens such a port on every host, as it always did. */
+	"Service.Unconfirmed",
 	/* Without it, tasks wait for the restore of their image. */
 	"BackupSeries.TriesRegistry",
 	/* Without it, the job only lists the backups. */
