@@ -265,7 +265,7 @@ def test_a_conflict_of_a_rollback_is_a_problem_and_its_resolution_arrives():
 
 @long
 def test_swarm_compose_mounts_the_real_paths_of_a_project_on_its_host():
-    with Cluster(managers=1) as c:
+    with Cluster(managers=1, workers=1) as c:
         m, p = c.hosts[0], shop(c, {"site/page": "1"})
         project = {"volumes": {"db": {}}, "services": {"web": service("./site:/site:ro", "./data:/d", "db:/db")}}
         p.put("compose.yml", json.dumps({"x-swarm-meaning": "compose", **project}))
@@ -276,8 +276,11 @@ def test_swarm_compose_mounts_the_real_paths_of_a_project_on_its_host():
         check_in("swarm.protect:true", m.swarm("service", "inspect", "-f", "{{.Spec.Labels}}", "shop_web"))
         p.swarm("up")
         check(live(m) == before, "another command has changed the stack")
-        p.put("compose.yml", json.dumps({"x-swarm-meaning": "compose", "x-protect": True, **project}))
-        p.swarm("compose", "up", "-d")
+        p.put("data/large", "x" * 600000)
+        with by_hand(m, "standby-missing", "x-protect: true") as problem:
+            check(problem["Name"].endswith("/data"), problem)
+            p.put("compose.yml", json.dumps({"x-swarm-meaning": "compose", "x-protect": True, **project}))
+            p.swarm("compose", "up", "-d")
         check(mount_types(m, "shop_web") == {"volume"} and sh(p, "web", "cat /d/f") == "rows", "the protection")
 
 

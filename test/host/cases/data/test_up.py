@@ -213,19 +213,20 @@ def test_a_target_gives_a_backup_and_a_drill():
 
 @long
 @real_timeouts
-def test_a_restore_point_that_cannot_be_made_stops_no_deployment():
+def test_a_restore_point_that_cannot_be_made_stops_the_deployment():
     with Cluster(managers=1, workers=1) as c:
         p, worker = shop(c), c.hosts[1]
         db = service("./data:/d")
         db["deploy"]["placement"] = {"constraints": ["node.role==worker"]}
         write(p, db=db, web=service())
         check_in("there is no standby", p.swarm("up"))
-        check_in("No problems", p.swarm("status"))
+        wait_for("the problem", lambda: "standby-missing" in p.swarm("problems", ok=None), 60)
         worker.power_off()
         says(c.hosts[0], "Down", "node", "ls")
         write(p, db=db, web=service(environment={"VERSION": "2"}))
-        said = p.swarm("up", "web")
-        check_in("has no restore point", said)
+        check_in("cannot get a restore point", p.swarm("up", "web", ok=False))
+        said = p.swarm("up", "web", "--accept", "data:restore-point")
+        check_in("Accepted: stack shop cannot get a restore point", said)
         check_in("data is not restored", said)
 
 
