@@ -150,8 +150,10 @@ put_arp_rules(struct nft *n, const struct egress *g)
 	nft_rule(n, CHAIN);
 	nft_in_link(n, g->name);
 	nft_header_set(n, ARP_SENDER_MAC, mac, MAC_PREFIX);
-	nft_header_copy(n, ARP_SENDER_MAC + MAC_PREFIX, ARP_SENDER_IP,
-			sizeof(leg));
+	/* In halves: nft could not load its own listing of a whole address. */
+	for (size_t at = 0; at < sizeof(leg); at += sizeof(uint16_t))
+		nft_header_copy(n, ARP_SENDER_MAC + MAC_PREFIX + at,
+				ARP_SENDER_IP + at, sizeof(uint16_t));
 	nft_rule_end(n);
 	nft_rule(n, CHAIN);
 	nft_in_link(n, g->name);

@@ -50,6 +50,9 @@ def test_kernel_settings_are_restored():
                      net.reaches(net.ns_of(m), "127.0.0.1", 8080))
         m.inside("nft", "flush ruleset")
         wait_for("the rules are restored", lambda: "network" in repairs(m))
+        # Administrators save the rules, and load them at the next boot.
+        m.inside("sh", "-ec", "for what in 'ruleset arp' 'ruleset bridge' 'table swarm_forwarding'; do "
+                 "nft list $what; done >/run/saved; unshare -n nft -f /run/saved")
 
 
 def accepts(h):
