@@ -65,6 +65,7 @@ def recovered(c, task, name):
 
 
 @long
+@of_stack_deploy
 def test_a_stack_file_asks_before_it_leaves_data_behind_and_keeps_it():
     def text(*keys):
         return compose_file("volumes: [/empty]", *keys, meaning="stack")
@@ -74,14 +75,16 @@ def test_a_stack_file_asks_before_it_leaves_data_behind_and_keeps_it():
         deploy(m, text())
         write(m, "orders")
         first = m.live("shop_db")[0]["ID"]
-        wait_for("the node has reported the data", lambda: "--accept data:shop_db" in m.deploy(
-            "shop", "--dry-run", stdin=text("environment: [A=1]").encode(), ok=None))
+        with open(c.dir + "/next.yml", "w") as f:
+            f.write(text("environment: [A=1]"))
+        says(m, "--accept data:shop_db", "stack", "diff", "--resolve-image=never", "-c", f.name, "shop")
         refusal = m.deploy("shop", stdin=text("environment: [A=1]").encode(), ok=False)
         check(f"--task {first[:12]}" in refusal and "/empty" not in refusal, refusal)
-        m.swarm("service", "update", "--force", "shop_db", ok=False)
+        for words in ("service", "update", "--force", "shop_db"), ("compose", "-p", "shop", "-f", f.name, "up", "-d"):
+            check_in("--accept data:shop_db", m.swarm(*words, ok=False))
         has(m, "orders")
         deploy(m, text("environment: [A=1]"), "--accept", "data:shop_db")
-        m.swarm("exec", "shop_db", "test", "!", "-e", "/d/data/rows")
+        m.swarm("exec", "shop_db", "sh", "-c", "test ! -e /d/data/rows")
         check(recovered(c, first, "ended") == "orders", "a task in the history")
         write(m, "invoices")
         second = m.live("shop_db")[0]["ID"]
