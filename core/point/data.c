@@ -209,7 +209,7 @@ add_uncovered_folders(struct homes_view *v, const struct user *u,
 	}
 }
 
-/* The anonymous volumes of a stack file are deleted with their task. */
+/* The anonymous volumes of a stack file belong to one task. */
 static void
 add_uncovered_unnamed(struct homes_view *v, const struct service *s,
 		      struct stack_data *to)

@@ -15,6 +15,7 @@
 #include "core/model/stack/protect.h"
 #include "core/model/text.h"
 #include "core/protocol/socket_scope.h"
+#include "core/protocol/volume/unnamed.h"
 
 /* Returns whether s is protected, and writes to a mount of this type whose
  * source is within the folder. folder may be NULL. */
@@ -101,6 +102,22 @@ has_read_only_socket(const struct service_spec *s, const struct holdings *h)
 	return socket_is_mounted_read_only(s->task.container);
 }
 
+/* The objects do not show the paths that an image declares. */
+static bool
+replaces_anonymous_volume(const struct service_spec *s,
+			  const struct holdings *h)
+{
+	const struct container_spec *c = s->task.container;
+
+	(void)h;
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		if (unnamed_is_data(&c->mounts.v[i]) &&
+		    !unnamed_is_ephemeral(&s->labels, c->mounts.v[i].target))
+			return !behavior_has(&s->labels,
+					     BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES);
+	return false;
+}
+
 /* Each release begins with an empty table. */
 const struct release_change release_changes[] = {
 	{ "new published ports obey the hosts' firewalls; the ports that were "
@@ -127,6 +144,11 @@ const struct release_change release_changes[] = {
 	  "see the sizes with \"swarm volume ls\"; to opt out, set the "
 	  "label " LABEL_BACKUP "=off on the service or volume",
 	  gets_backups, false },
+	{ "an update is rejected if it leaves data in an anonymous volume "
+	  "behind; this also applies to an image's VOLUME, which is not listed",
+	  "use a named volume, set the label " LABEL_EPHEMERAL
+	  ", or pass --accept data:SERVICE",
+	  replaces_anonymous_volume, false },
 	{ 0 },
 };
 

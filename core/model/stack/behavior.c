@@ -80,7 +80,7 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 		"it gets them while its service has no healthy task" },
 	[BEHAVIOR_KEEPS_ANONYMOUS_VOLUMES] = { COMPOSE_OR_PROTECTED,
 		"anonymous volumes",
-		"they are deleted with their task",
+		"each task gets new ones",
 		"each replica keeps them" },
 	[BEHAVIOR_SHARES_NAMED_VOLUMES] = { IN_COMPOSE, "named volumes",
 		"each node has its own copy",

@@ -7,9 +7,10 @@ import struct
 import subprocess
 import tarfile
 
-from cluster import Cluster
+import pool
+from cluster import Cluster, DiskCluster
 from data import IMAGE, describe, home, keeper, load, log, path, put, says
-from node import SWARM, Background, check, check_in, long, wait_for
+from node import SWARM, Background, check, check_in, long, real_timeouts, wait_for
 from project import Project, own_disks
 from test_disk import Small
 from test_remote_api import sshd
@@ -101,7 +102,7 @@ COUNTS = ("cd /d; for t in a b; do mkdir -p $t; head -c {size} /dev/urandom >$t/
 def counter(m, size):
     m.create("--name", "db", "--no-resolve-image", "--mount", "source=db,target=/d",
              "--stop-grace-period", "0s", "--entrypoint", "sh", IMAGE, "-c", COUNTS.format(size=size))
-    wait_for("it counts", lambda: os.path.exists(path(m, "db", "b/number")))
+    says(m, "number", "exec", "db", "sh", "-c", "ls /d/b")
 
 
 def snapshots(m):
@@ -173,6 +174,22 @@ def test_a_snapshot_is_deleted_after_a_restart_and_a_power_cut():
         check(snapshots(m), "there is no snapshot")
         m.boot()
         wait_for("the next daemon deletes it", lambda: not snapshots(m))
+
+
+@long
+@real_timeouts
+def test_an_export_from_a_pool_reads_a_subvolume_and_deletes_it():
+    with DiskCluster(1) as c:
+        m = c.hosts[0]
+        pool.create(m)
+        load(c)
+        counter(m, 4 * MIB)
+        before = pool.subvolumes(m)
+        export = SlowExport(m)
+        check(len(pool.subvolumes(m)) == len(before) + 1, pool.subvolumes(m))
+        status, archive = export.finish()
+        check(status == 0 and len(archive) > 8 * MIB, status)
+        wait_for("the snapshot is deleted", lambda: pool.subvolumes(m) == before)
 
 
 @long

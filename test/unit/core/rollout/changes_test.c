@@ -104,6 +104,24 @@ T(a_volume_that_gets_its_first_backups_is_listed)
 	   others);
 }
 
+T(an_anonymous_volume_is_listed_unless_it_is_ephemeral)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct service *s = (struct service *)service("db", NULL, false, &a);
+	const void *const one[] = { s };
+	const struct holdings h = { .services = { one, 1 } };
+	const uint32_t others =
+		changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count;
+
+	*array_push(&s->spec.task.container->mounts, &a) =
+		(struct mount){ .type = MOUNT_VOLUME, .target = "/data" };
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 1);
+	s->spec.labels = kvs_with(&s->spec.labels, &a, LABEL_EPHEMERAL, "all");
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others);
+}
+
 T(silent_changes_are_reported_until_they_are_accepted)
 {
 	owned(arena_fini) struct arena a = { 0 };
