@@ -11,6 +11,7 @@
 #include "core/model/naming.h"
 #include "core/model/point.h"
 #include "core/model/port.h"
+#include "core/model/proxy/route.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 #include "core/model/text.h"
@@ -118,6 +119,20 @@ replaces_anonymous_volume(const struct service_spec *s,
 	return false;
 }
 
+static bool
+has_route_with_allow_list(const struct service_spec *s,
+			  const struct holdings *h)
+{
+	const struct route_specs all = routes_of(s->endpoint);
+
+	(void)h;
+	for (uint32_t i = 0; i < all.count; i++)
+		if ((all.v[i].allow.count > 0 || all.v[i].allows_cluster) &&
+		    all.v[i].tls != ROUTE_TLS_PASSTHROUGH)
+			return true;
+	return false;
+}
+
 /* Each release begins with an empty table. */
 const struct release_change release_changes[] = {
 	{ "new published ports obey the hosts' firewalls; the ports that were "
@@ -149,6 +164,11 @@ const struct release_change release_changes[] = {
 	  "use a named volume, set the label " LABEL_EPHEMERAL
 	  ", or pass --accept data:SERVICE",
 	  replaces_anonymous_volume, false },
+	{ "a route with an allow list rejects a request that a load balancer "
+	  "or proxy has forwarded for an address outside of the list",
+	  "add the visitors' addresses to the list, or remove the list if the "
+	  "site is public",
+	  has_route_with_allow_list, false },
 	{ 0 },
 };
 

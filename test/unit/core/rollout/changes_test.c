@@ -2,6 +2,7 @@
 #include "core/rollout/changes.h"
 
 #include "core/model/naming.h"
+#include "core/model/proxy/route.h"
 #include "core/model/stack/protect.h"
 #include "core/protocol/stack.h"
 #include "test/unit/core/api/world.h"
@@ -120,6 +121,24 @@ T(an_anonymous_volume_is_listed_unless_it_is_ephemeral)
 	s->spec.labels = kvs_with(&s->spec.labels, &a, LABEL_EPHEMERAL, "all");
 	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
 	   others);
+}
+
+T(a_route_with_an_allow_list_is_listed)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct service *s = (struct service *)service("a_web", "a", false, &a);
+	const void *const one[] = { s };
+	const struct holdings h = { .services = { one, 1 } };
+	struct route_spec *route;
+	uint32_t others;
+
+	s->spec.endpoint = arena_alloc(&a, sizeof(*s->spec.endpoint));
+	route = array_push(&s->spec.endpoint->routes, &a);
+	*route = (struct route_spec){ "a.test", .port = 80 };
+	others = changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count;
+	*array_push(&route->allow, &a) = "10.0.0.0/8";
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 1);
 }
 
 T(silent_changes_are_reported_until_they_are_accepted)
