@@ -159,9 +159,12 @@ TYPE(cluster, "Cluster",
 	LIST(maintenances, "Maintenances", 51, INTERNAL, route_maintenance),
 	LIST(system_images, "SystemImages", 100, INTERNAL, system_image),
 	LIST(former_images, "FormerImages", 140, INTERNAL, former_image),
-	BOOL(encryption_is_on_trial, "EncryptionIsOnTrial", 160, INTERNAL | SINCE(RELEASE_0_8)),
-	BOOL(encryption_was_undone, "EncryptionWasUndone", 161, INTERNAL | SINCE(RELEASE_0_8)),
-	STRING(encryption_obstacle, "EncryptionObstacle", 162, INTERNAL | SINCE(RELEASE_0_8)),
+	BOOL(encryption_is_on_trial, "EncryptionIsOnTrial", 160,
+	     INTERNAL | SINCE(RELEASE_0_8)),
+	BOOL(encryption_was_undone, "EncryptionWasUndone", 161,
+	     INTERNAL | SINCE(RELEASE_0_8)),
+	STRING(encryption_obstacle, "EncryptionObstacle", 162,
+	       INTERNAL | SINCE(RELEASE_0_8)),
 	KVS(system_pins, "SystemPins", 41, INTERNAL));
 #undef THIS
 
