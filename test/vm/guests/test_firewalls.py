@@ -26,7 +26,8 @@ def cluster():
     host1.sh("ufw allow 22/tcp; ufw --force enable")
     host2.sh("systemctl enable --now firewalld")
     c.me.type("swarm init --answer-timeout 30s --node-grace 10m --open-firewall "
-              "--install me@host1 && swarm node add --open-firewall me@host2")
+              "--install me@host1")
+    c.me.type("swarm node add --open-firewall me@host2")
     c.swarm("service", "create", "-q", "--name", "who", "--mode", "global", *(
         f"-ppublished={port},target=80,protocol={protocol},mode={mode}"
         for port, mode in zip(PORTS, ("ingress", "host")) for protocol in ("tcp", "udp")),
