@@ -224,9 +224,9 @@ find_unconfirmed(const struct search *s, const void *object,
 	ret->cause = arena_printf(
 		s->a,
 		"its port %s was published while no host had a public address, "
-		"but %s has one now; hosts that joined since then admit only "
-		"private sources at that port, and the others admit whatever "
-		"their firewalls admit",
+		"but %s has one now; a host that joined since then and has a "
+		"public address on a device admits only private sources at "
+		"that port, and other hosts admit what their firewalls admit",
 		name_list_text(&ports, s->a), problem_host_name(s, n->head.id));
 	ret->remedy = arena_printf(
 		s->a,

@@ -117,6 +117,9 @@ static const char *const unmarked[] = {
 	"Node.HasPublicAddr",
 	/* It opens such a port on every host, as it always did. */
 	"Service.Unconfirmed",
+	/* It ignores the topic. */
+	"AccessOrders.IsKnown", "AccessOrders.BypassingPorts",
+	"AccessOrders.SocketWriters", "AccessOrders.UnconfirmedPorts",
 	/* Without it, tasks wait for the restore of their image. */
 	"BackupSeries.TriesRegistry",
 	/* Without it, the job only lists the backups. */
@@ -146,6 +149,8 @@ static const char *const unmarked[] = {
 	"Issuer.Permitted", "Issuer.IsProvisional",
 	"",
 };
+
+static const char *const new_tables[] = { "AccessOrders" };
 
 /* The words of each enum. The previous release refuses an object or message
  * with an unknown word, so a new word needs a gate. */
@@ -309,7 +314,10 @@ survey(struct survey *s, const struct type *t)
 		if (f->type != NULL)
 			survey(s, f->type);
 	}
-	if (!IS_IN(frozen_tags, tags_of(t, has, a)))
+	/* The table of a new topic has only new fields. */
+	if (!IS_IN(frozen_tags, tags_of(t, has, a)) &&
+	    (!str_eq(tags_of(t, has, a), t->name) ||
+	     !IS_IN(new_tables, t->name)))
 		buf_printf(&s->undecided, "tags: %s\n", tags_of(t, has, a));
 }
 
