@@ -25,6 +25,14 @@ ask_alias(struct turn *t)
 					 .name = t->at->record });
 }
 
+static bool
+uses_provider(const struct turn *t, const char *name)
+{
+	return t->settings.provider != NULL &&
+	       !acme_uses_own_hook(&t->settings, name);
+}
+
+/* The result's finding is a name that the record would take out of DNS. */
 void
 take_alias(struct turn *t)
 {
@@ -33,6 +41,16 @@ take_alias(struct turn *t)
 	uint8_t hash[SHA256_LEN];
 	struct sha256 sha;
 
+	if (!str_empty(at->result->finding) &&
+	    uses_provider(t, t->cert->name)) {
+		attempt_fail(
+			t, FAILURE_OUTAGE,
+			"%s only has its address from a wildcard record, which "
+			"a DNS-01 challenge would hide: give the name a record "
+			"of its own, or let the CA reach port 80",
+			at->result->finding);
+		return;
+	}
 	sha256_init(&sha);
 	sha256_put(&sha, at->answer, strlen(at->answer));
 	sha256_get(&sha, hash);
@@ -104,10 +122,8 @@ static int
 run_hook(struct turn *t, const struct site_cert *of, struct dns_challenge d,
 	 struct err *e)
 {
-	const int r = t->settings.provider == NULL ||
-				      acme_uses_own_hook(&t->settings, of->name)
-			      ? start_own_hook(t, &d, e)
-			      : start_lexicon(t, &d, e);
+	const int r = uses_provider(t, of->name) ? start_lexicon(t, &d, e)
+						 : start_own_hook(t, &d, e);
 	struct site_cert *c;
 	struct arena *a;
 

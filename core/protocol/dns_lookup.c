@@ -14,7 +14,8 @@ TYPE(dns_lookup_result, "DNSLookupResult",
 	STRINGS(addresses, "Addresses", 1, 0),
 	STRING(zone, "Zone", 2, 0),
 	BOOL(is_alias, "IsAlias", 3, 0),
-	U64(ttl_s, "TTL", 4, 0));
+	U64(ttl_s, "TTL", 4, 0),
+	BOOL(is_covered, "IsCovered", 5, 0));
 #undef THIS
 /* clang-format on */
 

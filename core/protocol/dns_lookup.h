@@ -16,7 +16,9 @@ struct dns_lookup_result {
 	struct strings addresses; /* sorted; at most 8 of each family */
 	const char *zone;	  /* empty: its servers have not answered */
 	bool is_alias;
-	uint64_t ttl_s; /* of its own A records, at those servers; or 0 */
+	uint64_t ttl_s;	 /* of its own A records, at those servers; or 0 */
+	bool is_covered; /* the name does not exist; a wildcard answers for it
+			  */
 };
 extern const struct type dns_lookup_result_type;
 

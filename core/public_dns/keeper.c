@@ -10,6 +10,8 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/references.h"
 #include "core/manager/system/system.h"
+#include "core/model/proxy/dns_api.h"
+#include "core/public_dns/created.h"
 #include "core/public_dns/updates.h"
 #include "core/public_dns/hosts.h"
 
@@ -19,7 +21,9 @@
 #define RETRY_MS 10000	    /* doubles with each failure, */
 #define RETRY_MAX_MS 300000 /* up to this */
 #define OPEN_PORT_POLL_MS 1000
-#define BATCH_MAX 8 /* names in one task */
+#define BATCH_MAX 8		    /* names that one task changes */
+#define COMPARED_MAX 32		    /* names that one task compares */
+#define PATIENCE_NS (10 * NS_PER_S) /* with a task that delays a new change */
 
 struct turn {
 	struct plan *p;
@@ -85,15 +89,17 @@ judge_candidate(struct turn *t, const char *outcome)
 	k->rejection = outcome;
 }
 
-/* A check runs one task for each zone. */
+/* A check runs one task for each zone, or more if it compares many names. */
 static void
 take_check(struct turn *t, const char *outcome)
 {
 	struct dns_keeper *k = t->k;
 	struct dns_provider *x = k->candidate ?: k->provider;
 
-	if (str_empty(outcome) && ++x->checked_zones < x->zones.count)
+	if (str_empty(outcome) &&
+	    (t->l->keeper.compared > 0 || ++x->checked_zones < x->zones.count))
 		return;
+	t->l->keeper.compared = 0;
 	if (str_empty(outcome))
 		x->checked_at = t->p->now.wall_ns;
 	else
@@ -128,20 +134,68 @@ start(struct turn *t, const struct lexicon_call *call)
 		take_outcome(t, arena_strdup(&t->p->arena, e.msg));
 }
 
+/* Asks for the lookups that the candidate's check needs. Returns whether they
+ * have all ended since the last change. */
+static bool
+has_new_lookups(struct turn *t)
+{
+	bool ret = true;
+
+	if (!t->l->keeper.has_candidate)
+		t->l->changed_ms = t->p->now.mono_ms;
+	t->l->keeper.has_candidate = true;
+	for (uint32_t i = t->l->keeper.compared; i < t->l->all.count; i++) {
+		struct lookup *x = &t->l->all.v[i];
+
+		x->is_awaited = x->ended_ms <= t->l->changed_ms;
+		ret &= !x->is_awaited;
+	}
+	return ret;
+}
+
+/* The provider must list what the zone's servers answer. Otherwise it has a
+ * copy of the zone that nobody sees, or Lexicon does not find the name. */
+static void
+add_comparisons(struct turn *t, struct lexicon_call *call)
+{
+	struct arena *a = &t->p->arena;
+	const struct dns_hosts hosts =
+		hosts_find(t->p->m, t->l, t->p->now.wall_ns, a);
+	const struct update_basis b = { t->p->m, call->provider, &hosts,
+					t->p->now.wall_ns, a };
+	uint32_t i = t->l->keeper.compared;
+
+	for (; i < t->l->all.count && call->changes.count < COMPARED_MAX; i++) {
+		const struct lookup *x = &t->l->all.v[i];
+		struct lexicon_change c = { "A", .name = x->request.name };
+
+		if (update_of_name(&b, x).obstacle != NULL ||
+		    x->answer->is_covered ||
+		    !str_eq(x->answer->zone, call->zone))
+			continue;
+		c.keep = update_a_records(x->answer, a);
+		*array_push(&call->changes, a) = c;
+	}
+	t->l->keeper.compared = i < t->l->all.count ? i : 0;
+}
+
 static void
 start_check(struct turn *t, const struct dns_provider *x)
 {
-	const char *zone = x->zones.v[x->checked_zones];
+	struct lexicon_call call = { LEXICON_FOR_RECORDS, x,
+				     .zone = x->zones.v[x->checked_zones] };
 	const char *value = plan_new_id(t->p);
 	const struct strings one = { &value, 1 };
-	struct lexicon_change c = {
-		"TXT", arena_printf(&t->p->arena, CHECK_NAME "%s", zone), one,
-		one, one
-	};
 
+	*array_push(&call.changes, &t->p->arena) = (struct lexicon_change){
+		"TXT", arena_printf(&t->p->arena, CHECK_NAME "%s", call.zone),
+		one, one, one
+	};
+	if (x == t->k->candidate)
+		add_comparisons(t, &call);
+	t->l->keeper.may_abandon = x != t->k->candidate;
 	t->k->is_checking = true;
-	start(t, &(struct lexicon_call){
-			 LEXICON_FOR_RECORDS, x, zone, { &c, 1 } });
+	start(t, &call);
 }
 
 /* Returns whether the change of x may start, or else arranges for that. */
@@ -159,10 +213,24 @@ is_ready(struct turn *t, struct lookup *x)
 	return !x->is_awaited;
 }
 
-/* A change that has been tried before gets its own task, after the others, so
- * that one bad name holds up no other. Returns false if none is ready. */
+/* The order in which changes start. Each class gets tasks of its own, so that a
+ * name that keeps failing or hangs delays no other. */
+enum urgency { FIRST_REMOVAL, FIRST_ADDITION, RETRY, NO_CHANGE };
+
+static enum urgency
+urgency_of(const struct turn *t, uint32_t i)
+{
+	if (!update_is_needed(&t->changes[i]))
+		return NO_CHANGE;
+	if (t->l->all.v[i].tries > 0)
+		return RETRY;
+	return t->changes[i].records.remove.count > 0 ? FIRST_REMOVAL
+						      : FIRST_ADDITION;
+}
+
+/* Returns false if no change of this class is ready. */
 static bool
-start_changes(struct turn *t, bool are_retries)
+start_changes(struct turn *t, enum urgency urgency)
 {
 	struct lexicon_call call = { LEXICON_FOR_RECORDS,
 				     .provider = t->k->provider };
@@ -170,51 +238,82 @@ start_changes(struct turn *t, bool are_retries)
 	for (uint32_t i = 0; i < t->l->all.count; i++) {
 		struct lookup *x = &t->l->all.v[i];
 
-		if (!update_is_needed(&t->changes[i]) ||
-		    (x->tries > 0) != are_retries || !is_ready(t, x) ||
-		    call.changes.count == (are_retries ? 1 : BATCH_MAX) ||
+		if (urgency_of(t, i) != urgency || !is_ready(t, x) ||
+		    call.changes.count == BATCH_MAX ||
 		    (call.zone != NULL && !str_eq(call.zone, x->answer->zone)))
 			continue;
 		call.zone = x->answer->zone;
 		*array_push(&call.changes, &t->p->arena) =
 			t->changes[i].records;
 		x->retry_ms = t->p->now.mono_ms + pause_ms(++x->tries);
+		created_note(t->p, t->k, x);
 	}
-	if (call.zone != NULL)
-		start(t, &call);
-	return call.zone != NULL;
+	if (call.zone == NULL)
+		return false;
+	t->l->keeper.may_abandon = urgency == RETRY;
+	start(t, &call);
+	return true;
 }
 
 static bool
-has_changes(const struct turn *t)
+has_changes(const struct turn *t, enum urgency least)
 {
 	for (uint32_t i = 0; i < t->l->all.count; i++)
-		if (update_is_needed(&t->changes[i]))
+		if (urgency_of(t, i) <= least)
 			return true;
 	return false;
 }
 
 /* If a failed change is no longer needed, a check finds out whether the
- * provider works again. */
+ * provider works again. The daily check is not worth its risk at an unsupported
+ * provider, where each change may rewrite the whole zone. */
+static bool
+is_check_due(struct turn *t)
+{
+	const struct dns_keeper *k = t->k;
+
+	if (k->failures > 0)
+		return plan_has_lasted(t->p, k->failed_at,
+				       (int64_t)pause_ms(k->failures - 1) *
+					       NS_PER_MS);
+	return dns_api_named(k->provider->name) != NULL &&
+	       plan_has_lasted(t->p, k->provider->checked_at, CHECK_NS);
+}
+
 static void
 start_next(struct turn *t)
 {
 	const struct dns_keeper *k = t->k;
 
 	if (k->candidate != NULL) {
-		start_check(t, k->candidate);
+		if (has_new_lookups(t))
+			start_check(t, k->candidate);
 		return;
 	}
-	if (k->provider == NULL ||
-	    (k->failures > 0 &&
-	     !plan_has_lasted(t->p, k->failed_at,
-			      (int64_t)pause_ms(k->failures - 1) * NS_PER_MS)))
+	t->l->keeper = (struct keeper_memory){ 0 };
+	if (k->provider == NULL)
 		return;
-	if (start_changes(t, false) || start_changes(t, true) || has_changes(t))
-		return;
-	if (k->failures > 0 ||
-	    plan_has_lasted(t->p, k->provider->checked_at, CHECK_NS))
+	for (enum urgency u = FIRST_REMOVAL; u < NO_CHANGE; u++)
+		if (start_changes(t, u))
+			return;
+	if (!has_changes(t, RETRY) && is_check_due(t))
 		start_check(t, k->provider);
+}
+
+/* Changes can be repeated, so a slow retry or check gives way to a new one. */
+static void
+abandon_if_slow(struct turn *t)
+{
+	const struct task *running = state_get(t->p->m->state, OBJECT_TASK,
+					       str_or(t->k->task_id, ""));
+
+	if (running == NULL || !t->l->keeper.may_abandon ||
+	    !has_changes(t, FIRST_ADDITION) ||
+	    !plan_has_lasted(t->p, running->head.created_at, PATIENCE_NS))
+		return;
+	t->l->changed_ms = t->p->now.mono_ms;
+	t->k->task_id = NULL;
+	t->k->is_checking = false;
 }
 
 /* ---- what should change -------------------------------------------------- */
@@ -234,6 +333,12 @@ follow_change(struct turn *t, struct lookup *x, const struct name_update *c)
 		hash_all(hash_all(0, &c->records.add), &c->records.remove);
 
 	x->is_kept = c->obstacle == NULL;
+	if (!x->is_kept && !c->is_unknown && x->answer->addresses.count > 0 &&
+	    dns_provider_zone(t->k->provider, x->request.name) != NULL)
+		x->foreign_at = t->p->now.wall_ns;
+	else if (x->foreign_at != 0 &&
+		 plan_has_lasted(t->p, x->foreign_at, NAME_FOREIGN_NS))
+		x->foreign_at = 0;
 	if (hash != x->change_hash) {
 		x->tries = 0;
 		x->retry_ms = 0;
@@ -315,6 +420,7 @@ find_changes(struct turn *t)
 	}
 	for (uint32_t i = 0; i < t->k->hosts.count; i++)
 		follow_host(t, &t->k->hosts.v[i]);
+	created_follow(t->p, t->k, t->l);
 }
 
 void
@@ -334,6 +440,7 @@ keeper_step(struct controllers *m, struct plan *p, struct lookups *l,
 	}
 	if (k->provider != NULL)
 		find_changes(&t);
+	abandon_if_slow(&t);
 	system_sweep(p, LEXICON_FOR_RECORDS,
 		     &(struct strings){ &running, !str_empty(running) });
 	if (str_empty(running) && !lexicon_is_busy(m->state))

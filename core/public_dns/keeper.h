@@ -2,11 +2,12 @@
  * keeper.h - keeps the routes' A records at the user's DNS provider.
  *
  * 1. New credentials are only a candidate until a TXT record could be created
- *    and deleted with them in each zone. That check is repeated daily.
+ *    and deleted with them in each zone, and the provider lists the same
+ *    addresses as the zone's servers. The first part is repeated daily.
  * 2. A change (updates.h) starts only after a lookup of the last few seconds,
  *    and counts as done only when a later lookup shows it.
- * 3. One task runs at a time. Its ID and the pause after a failure are in the
- *    tables, so a new leader neither overlaps it nor exceeds a rate limit.
+ * 3. One task runs at a time. Its ID is in the tables, so a new leader does not
+ *    overlap it. Each name has its own pause after a failure.
  */
 #ifndef CORE_PUBLIC_DNS_KEEPER_H
 #define CORE_PUBLIC_DNS_KEEPER_H

@@ -7,6 +7,7 @@
 #include "core/base/rand.h"
 #include "core/base/str.h"
 #include "core/model/cert.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/model/proxy/route.h"
 
 #define CALLS_MAX 4
@@ -41,7 +42,7 @@ lookups_find(const struct lookups *l, const char *name)
 					   sizeof(*l->all.v), by_name);
 }
 
-/* Returns the names sorted. Several routes may have the same one. */
+/* Several routes may have the same name. */
 static struct strings
 public_names(const struct state *state, struct arena *a)
 {
@@ -54,6 +55,21 @@ public_names(const struct state *state, struct arena *a)
 			if (cert_source_of(all.v[i].host) == CERT_ACME)
 				*array_push(&ret, a) = all.v[i].host;
 	}
+	return ret;
+}
+
+static struct strings
+sorted_with_created(const struct state *s, struct strings routed,
+		    struct arena *a)
+{
+	const struct dns_keeper *k =
+		dns_keeper_of(public_dns_of(state_cluster(s)));
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < routed.count; i++)
+		*array_push(&ret, a) = routed.v[i];
+	for (uint32_t i = 0; i < k->created.count; i++)
+		*array_push(&ret, a) = k->created.v[i].name;
 	if (ret.count > 1)
 		qsort(ret.v, ret.count, sizeof(*ret.v), str_cmp_at);
 	return ret;
@@ -63,8 +79,10 @@ void
 lookups_follow(struct lookups *l, const struct state *s)
 {
 	owned(arena_fini) struct arena a = { 0 };
-	const struct strings names = public_names(s, &a);
-	struct lookups next = { .changed_ms = l->changed_ms };
+	const struct strings routed = public_names(s, &a);
+	const struct strings names = sorted_with_created(s, routed, &a);
+	struct lookups next = { .changed_ms = l->changed_ms,
+				.keeper = l->keeper };
 
 	for (uint32_t i = 0;
 	     i < names.count && next.all.count < LOOKUP_NAMES_MAX; i++) {
@@ -78,6 +96,13 @@ lookups_follow(struct lookups *l, const struct state *s)
 			was->arena = (struct arena){ 0 };
 		}
 		to->request.name = arena_strdup(&next.arena, names.v[i]);
+		to->has_route = false;
+	}
+	for (uint32_t i = 0; i < routed.count; i++) {
+		struct lookup *x = lookups_find(&next, routed.v[i]);
+
+		if (x != NULL)
+			x->has_route = true;
 	}
 	lookups_fini(l);
 	*l = next;

@@ -14,6 +14,7 @@ struct lookup {
 	struct dns_lookup_result *answer; /* in arena; NULL: none */
 	struct arena arena;
 	unsigned failures;
+	bool has_route;	   /* otherwise the cluster has created its records */
 	bool is_urgent;	   /* a change of its records is expected */
 	uint64_t call_id;  /* 0: no call is running */
 	uint64_t ended_ms; /* of the last call; 0: none yet */
@@ -26,6 +27,14 @@ struct lookup {
 	uint64_t change_hash; /* of the change that is needed */
 	unsigned tries;	      /* of that change */
 	uint64_t retry_ms;
+	int64_t foreign_at; /* when it last pointed elsewhere; or 0 */
+};
+
+/* What keeper.c remembers between its steps. */
+struct keeper_memory {
+	bool may_abandon;   /* the task is a retry or the daily check */
+	bool has_candidate; /* its check waits for new lookups, or has begun */
+	uint32_t compared;  /* the lookup at which that check continues; or 0 */
 };
 
 /* Zeroed before the first use. */
@@ -34,10 +43,12 @@ struct lookups {
 	LIST_OF(struct lookup) all; /* sorted by name */
 	uint64_t next_ms;	    /* no call can start earlier */
 	uint64_t changed_ms; /* answers up to this time may be outdated */
+	struct keeper_memory keeper;
 };
 
 void lookups_fini(struct lookups *l);
-/* Makes the list match the routes of all services. */
+/* Makes the list match the routes of all services, and the names whose records
+ * the cluster has created. */
 void lookups_follow(struct lookups *l, const struct state *s);
 struct lookup *lookups_find(const struct lookups *l, const char *name);
 /* Starts the calls that are due. */

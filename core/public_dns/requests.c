@@ -9,6 +9,7 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/model/cert.h"
+#include "core/model/proxy/dns_api.h"
 #include "core/model/proxy/proxy.h"
 #include "core/public_dns/updates.h"
 #include "core/public_dns/hosts.h"
@@ -17,8 +18,8 @@
 
 #define LIST_MAX 64
 #define CREDENTIALS_MAX 16384
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
-#define VARIABLE_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ" NAME_CHARACTERS
+#define VARIABLE_CHARACTERS                                                    \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 
 struct name_row {
 	const char *name, *zone;
@@ -194,13 +195,19 @@ static int
 check_request(const struct control *c, const struct dns_request *r,
 	      struct err *e)
 {
-	const char *name = str_or(r->provider, "");
+	const struct dns_provider *was = stored_keeper(c)->provider;
 	struct ip ip;
 
-	if (*name == '\0' || name[strspn(name, NAME_CHARACTERS)] != '\0')
-		return err_set(e, -EINVAL,
-			       "invalid provider: use Lexicon's name for it, "
-			       "such as cloudflare");
+	/* An earlier release accepted any provider, and its token may expire.
+	 */
+	if (dns_api_named(r->provider) == NULL &&
+	    (was == NULL || !str_eq(was->name, r->provider)))
+		return err_set(
+			e, -EINVAL,
+			"this provider is not supported, because Lexicon may "
+			"change the wrong records there: use one of %s, or "
+			"delegate the routes' names to one of them",
+			dns_api_names(c->a));
 	if (r->zones.count == 0 || r->zones.count > LIST_MAX ||
 	    r->replaced.count > LIST_MAX)
 		return err_set(e, -EINVAL,

@@ -7,6 +7,7 @@
 #include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/public_dns/created.h"
 #include "core/public_dns/hosts.h"
 
 static bool
@@ -115,6 +116,17 @@ records_of(const struct update_basis *b, const char *name,
 	return ret;
 }
 
+struct strings
+update_a_records(const struct dns_lookup_result *r, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < r->addresses.count; i++)
+		if (is_a_record(r->addresses.v[i]))
+			*array_push(&ret, a) = r->addresses.v[i];
+	return ret;
+}
+
 struct name_update
 update_of_name(const struct update_basis *b, const struct lookup *x)
 {
@@ -129,9 +141,22 @@ update_of_name(const struct update_basis *b, const struct lookup *x)
 			.is_unknown = true
 		};
 	ret.obstacle = obstacle_of(b, x->answer);
-	if (ret.obstacle == NULL)
+	if (ret.obstacle == NULL && x->answer->addresses.count == 0 &&
+	    x->foreign_at != 0 &&
+	    llabs(b->now_ns - x->foreign_at) < NAME_FOREIGN_NS)
+		ret.obstacle = "it pointed elsewhere a few minutes ago; if it "
+			       "stays empty, it gets the hosts' addresses";
+	if (ret.obstacle != NULL)
+		return ret;
+	if (x->has_route ||
+	    !created_has_expired(b->m->state, x->request.name, b->now_ns))
 		ret.records =
 			records_of(b, x->request.name, &x->answer->addresses);
+	else if (!x->answer->is_covered)
+		ret.records = (struct lexicon_change){
+			"A", x->request.name,
+			.remove = update_a_records(x->answer, b->a)
+		};
 	return ret;
 }
 

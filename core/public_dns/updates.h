@@ -3,8 +3,11 @@
  *
  * - A name is left alone if it is an alias, or has an address that is not a
  *   host's and that the user has not handed over.
+ * - A name that has just lost such an address stays empty for a while. Its
+ *   owner may be changing it.
  * - Only an answer from the zone's own servers counts.
  * - A record is removed only if the name keeps one of a host that is serving.
+ *   The exception is a name that goes with its route: see created.h.
  * - A host that flaps changes nothing: see hosts.h.
  */
 #ifndef CORE_PUBLIC_DNS_UPDATES_H
@@ -14,6 +17,8 @@
 #include "core/public_dns/lookups.h"
 
 #define NAME_RECORDS_MAX 6 /* a lookup must be able to see them all */
+
+#define NAME_FOREIGN_NS (15 * 60 * NS_PER_S)
 
 struct update_basis {
 	const struct controllers *m;
@@ -32,6 +37,9 @@ struct name_update {
 
 struct name_update update_of_name(const struct update_basis *b,
 				  const struct lookup *x);
+/* Returns the IPv4 addresses of the answer, in a. */
+struct strings update_a_records(const struct dns_lookup_result *r,
+				struct arena *a);
 bool update_is_needed(const struct name_update *c);
 
 #endif

@@ -120,6 +120,20 @@ addresses_of(struct errand_run *x, const char *name, struct addresses *ret)
 	return addresses_at(x, name, NULL, ret);
 }
 
+/* Only a name that does not exist passes a wildcard's records on to the names
+ * below its own wildcard (RFC 4592, 3.3.1). */
+static bool
+is_covered(struct errand_run *x, const char *name, const struct ip *server)
+{
+	const char *below = arena_printf(x->a, "_swarm.*.%s", name);
+	struct resolve_answer alias;
+	struct addresses all;
+
+	return (look_up(x, below, DNS_TYPE_CNAME, server, &alias) &&
+		alias.texts.count > 0) ||
+	       (addresses_at(x, below, server, &all) && all.count > 0);
+}
+
 static int
 by_address(const void *x, const void *y)
 {
@@ -171,6 +185,8 @@ errand_lookup(struct errand_run *x, const struct dns_lookup *what,
 		return err_set(e, -EAGAIN, SILENT_RESOLVER);
 	ret->addresses = sorted_texts(&all, x->a);
 	ret->ttl_s = has_zone && !ret->is_alias ? all.ttl_s : 0;
+	ret->is_covered =
+		has_zone && all.count > 0 && is_covered(x, what->name, &server);
 	return 0;
 }
 
@@ -288,6 +304,22 @@ target_of(struct errand_run *x, const char *name)
 	return got.texts.v[0];
 }
 
+/* A record makes the name above it exist, so a wildcard stops answering for
+ * that name (RFC 4592, 2.2.2). Returns NULL if no name would lose its address.
+ */
+static const char *
+name_hidden_by(struct errand_run *x, const char *record)
+{
+	const char *name = str_or(strchr(record, '.'), ".") + 1;
+	struct resolve_answer alias;
+	struct ip server;
+
+	return ask_zone(x, name, zone_of(x, name).servers, &server, &alias) &&
+			       is_covered(x, name, &server)
+		       ? name
+		       : NULL;
+}
+
 /* If a made-up sibling name has the same alias, the alias comes from a
  * wildcard. It delegates nothing, and the new record will hide it. */
 int
@@ -304,6 +336,7 @@ errand_alias(struct errand_run *x, struct err *e)
 			break;
 		x->result.text = to;
 	}
+	x->result.finding = name_hidden_by(x, x->result.text);
 	return 0;
 }
 

@@ -63,7 +63,7 @@ hook_start(struct plan *p, const struct hook_call *call,
 	struct content_file file = { HOOK_SECRET_PATH, "0", "0", 0444 };
 	struct system_task s = {
 		.feature = call->feature,
-		.node_id = p->m->node_id,
+		.node_id = str_or(call->node_id, p->m->node_id),
 		.container = { .image = call->hook->image,
 			       .command = call->command,
 			       .args = call->args,

@@ -1,5 +1,5 @@
 /*
- * hook.h - runs a user's image once, as a system task on the leader's node.
+ * hook.h - runs a user's image once, as a system task on a manager.
  *
  * The caller is a feature's controller. It stores the task's ID in the same
  * step, so that a new leader finds the result, and removes the task with
@@ -23,6 +23,7 @@ struct hook_call {
 	struct strings args;	/* follow the image's entry point */
 	struct strings env;	/* KEY=VALUE */
 	struct strings command; /* replaces the entry point, unless empty */
+	const char *node_id;	/* NULL: the leader */
 };
 
 /* Fails with -EINVAL for an invalid image, and -ENOENT for a missing secret. */

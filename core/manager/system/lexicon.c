@@ -1,9 +1,12 @@
 /* lexicon.c - see lexicon.h. */
 #include "core/manager/system/lexicon.h"
 
+#include <errno.h>
+
 #include "core/base/embed.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/model/proxy/dns_api.h"
 
 EMBED_TEXT(lexicon_script, "core/manager/system/lexicon.sh")
 
@@ -18,18 +21,71 @@ with_blanks(const struct strings *values, struct arena *a)
 	return ret;
 }
 
+/* An earlier release accepted any provider. */
+static struct strings
+environment_for(const char *provider, struct arena *a)
+{
+	static const struct dns_api other = { .at_once = 1 };
+	const struct dns_api *api = dns_api_named(provider) ?: &other;
+	const char *all[] = {
+		"SWARM_TTL=" TEXT_OF(DNS_TTL_S),
+		arena_printf(a, "SWARM_AT_ONCE=%u", api->at_once),
+		arena_printf(a, "SWARM_APEX=%s", str_or(api->apex, "")),
+		arena_printf(a, "SWARM_ASTERISK=%s", str_or(api->asterisk, "")),
+		api->keeps_ttl ? "SWARM_KEEPS_TTL=1" : "SWARM_KEEPS_TTL=",
+		/* Lexicon downloads the list of public suffixes, but has a
+		   copy. */
+		"TLDEXTRACT_CACHE_TIMEOUT=2",
+	};
+
+	return (struct strings){ arena_dup(a, all, sizeof(all)),
+				 ARRAY_LEN(all) };
+}
+
+static bool
+can_run(const struct node_object *n, const struct hook *h)
+{
+	return !str_eq(h->image, DNS_IMAGE_DEFAULT) ||
+	       str_eq(str_or(n->description.platform.architecture,
+			     DNS_IMAGE_ARCHITECTURE),
+		      DNS_IMAGE_ARCHITECTURE);
+}
+
+/* Returns NULL if there is none. Only managers get the credentials. */
+static const char *
+node_for(const struct controllers *m, const struct hook *h)
+{
+	const struct node_object *leader =
+		state_get(m->state, OBJECT_NODE, m->node_id);
+
+	if (leader == NULL || can_run(leader, h))
+		return m->node_id;
+	state_each (struct node_object, n, m->state, OBJECT_NODE)
+		if (n->spec.role == ROLE_MANAGER &&
+		    n->status.state == NODE_READY && can_run(n, h))
+			return n->head.id;
+	return NULL;
+}
+
 int
 lexicon_start(struct plan *p, const struct lexicon_call *call,
 	      const char **ret_task_id, struct err *e)
 {
-	const char *command[] = { "sh", "-c", lexicon_script, "lexicon" };
-	/* Lexicon downloads the list of public suffixes, but has a copy. */
-	const char *env[] = { "SWARM_TTL=" TEXT_OF(DNS_TTL_S),
-			      "TLDEXTRACT_CACHE_TIMEOUT=2" };
-	struct hook_call hook = { call->feature, &call->provider->hook,
-				  .env = { env, ARRAY_LEN(env) },
-				  .command = { command, ARRAY_LEN(command) } };
 	struct arena *a = &p->arena;
+	const char *command[] = { "sh", "-c", lexicon_script, "lexicon" };
+	struct hook_call hook = {
+		call->feature, &call->provider->hook,
+		.env = environment_for(call->provider->name, a),
+		.command = { command, ARRAY_LEN(command) },
+		.node_id = node_for(p->m, &call->provider->hook)
+	};
+
+	if (hook.node_id == NULL)
+		return err_set(e, -ENOEXEC,
+			       "Lexicon's default image only runs "
+			       "on " DNS_IMAGE_ARCHITECTURE
+			       ", and no such manager is up: run \"swarm dns "
+			       "set\" with an --image for your managers");
 
 	*array_push(&hook.args, a) = call->provider->name;
 	*array_push(&hook.args, a) = call->zone;

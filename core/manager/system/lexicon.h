@@ -4,6 +4,8 @@
  *
  * A change first lists the name's records at the provider, and skips what is
  * already done. So it may be repeated, and may be based on an outdated answer.
+ * It fails if that list contains another name, or if the list afterwards is not
+ * exactly as intended.
  */
 #ifndef CORE_MANAGER_SYSTEM_LEXICON_H
 #define CORE_MANAGER_SYSTEM_LEXICON_H
@@ -15,7 +17,8 @@
 #define LEXICON_FOR_RECORDS "public-dns"
 #define LEXICON_FOR_ACME "dns"
 
-/* All values are free of blanks. */
+/* All values are free of blanks. If there is nothing to add or remove, the
+ * provider must list exactly the values in keep. */
 struct lexicon_change {
 	const char *type, *name;
 	struct strings add, remove;
@@ -29,7 +32,7 @@ struct lexicon_call {
 	const char *feature;
 	const struct dns_provider *provider;
 	const char *zone;
-	LIST_OF(struct lexicon_change) changes; /* it stops at a failure */
+	LIST_OF(struct lexicon_change) changes; /* a failure stops no other */
 };
 
 /* As hook_start(); hook_outcome() has the result. */

@@ -1,7 +1,8 @@
 #!/bin/sh
 # lexicon.sh PROVIDER ZONE [TYPE NAME ADD REMOVE KEEP]... - the command of Lexicon's
 # container; see lexicon.h. ADD, REMOVE and KEEP are lists with blanks. The last
-# line of the output says why it has failed.
+# line of the output says why it has failed. The variables SWARM_* describe the
+# provider; see lexicon.c.
 set -fu
 provider=$1 zone=$2
 shift 2
@@ -54,18 +55,32 @@ print_without_credentials() {
 	done
 }
 
-call() { # COMMAND...
-	said=$(timeout 60 "$@" 2>&1) && return
-	printf '%s\n' "${said:-Lexicon did not finish within a minute}" |
-		print_without_credentials
+fail() { # TEXT
+	printf '%s\n' "$1" | print_without_credentials | while IFS= read -r line; do
+		printf '%s: %s\n' "$name" "$line"
+	done
 	exit 1
 }
 
+call() { # COMMAND...
+	said=$(timeout 60 "$@" 2>&1) || fail "${said:-Lexicon did not finish within a minute}"
+}
+
+# Some providers report a refusal by printing the reason and "false".
 run() { # ACTION [FLAG...]
 	action=$1
 	shift
+	case $name in
+	"$zone") spelling=${SWARM_APEX:-$name} ;;
+	'*'.*) spelling=${SWARM_ASTERISK:-*}${name#?} ;;
+	*) spelling=$name ;;
+	esac
 	call lexicon --delegated "$zone" "$provider" "$action" "$zone" "$type" \
-		--name "$name" --output JSON "$@"
+		--name "$spelling" --output JSON "$@"
+	case $said in
+	false) fail "the provider refused to $action the $type record" ;;
+	*false) fail "${said%?false}" ;;
+	esac
 }
 
 # For RFC 2136, the list of Lexicon 3.21 and later crashes at the first record. It
@@ -76,10 +91,34 @@ import json, os, sys, dns.message, dns.query
 def ask(name):
     query = dns.message.make_query(name, sys.argv[2])
     server = os.environ["LEXICON_DDNS_DDNS_SERVER"]
-    return [r.to_text() for rows in dns.query.tcp(query, server, timeout=10).answer
+    return [{"content": r.to_text()} for rows in dns.query.tcp(query, server, timeout=10).answer
             if rows.rdtype == query.question[0].rdtype for r in rows]
 print(json.dumps([] if ask("_swarm.*." + sys.argv[1]) else ask(sys.argv[1])))
 '
+
+# Prints each value of this member in the list, up to its first punctuation in JSON.
+print_members() { # MEMBER
+	rest=$listed
+	while case $rest in *"\"$1\": "*) ;; *) false ;; esac do
+		rest=${rest#*"\"$1\": "}
+		rest=${rest#\"}
+		printf '%s ' "${rest%%[\",\}]*}"
+	done
+}
+
+# Lexicon deletes whatever it lists, and some providers' filters match other names.
+check_names() {
+	for other in $(print_members name); do
+		other=${other%.}
+		other=${other#@}
+		other=${other#.}
+		case $other in '\\052'.*) other="*.${other#*.}" ;; esac
+		case $name in
+		"${other:-$zone}" | "$other.$zone") ;;
+		*) fail "the provider also lists $other for this name, so nothing is changed" ;;
+		esac
+	done
+}
 
 list() {
 	if [ "$provider" = ddns ]; then
@@ -88,44 +127,107 @@ list() {
 		run list
 	fi
 	listed=$said
+	check_names
 }
 
 # Providers differ in how they quote the value of a TXT record.
-has_any() { # VALUE...
-	for wanted; do
-		[ "$type" = TXT ] || wanted=\"$wanted\"
-		case $listed in *"$wanted"*) return 0 ;; esac
+has() { # VALUE
+	[ "$type" = TXT ] || set -- "\"$1\""
+	case $listed in *"$1"*) ;; *) false ;; esac
+}
+
+is_among() { # VALUE LIST
+	case " $2 " in *" $1 "*) ;; *) false ;; esac
+}
+
+has_any() { # LIST
+	for one in $1; do
+		! has "$one" || return 0
 	done
 	return 1
 }
 
-await_any() { # VALUE...
-	for pause in 0 2 4; do
-		has_any "$@" && return
-		sleep $pause
-		list
+# Returns whether the list is as intended. Others may add TXT values at any time.
+is_as_wanted() {
+	for one in $wanted; do
+		has "$one" || return 1
 	done
-	has_any "$@" && return
-	echo "the provider does not list the $type record $1 of $name"
-	exit 1
+	! has_any "$unwanted" || return 1
+	[ "$type" = TXT ] || for one in $(print_members content); do
+		is_among "$one" "$wanted" || return 1
+	done
 }
 
-while [ $# -ge 5 ]; do
-	type=$1 name=$2
+# A provider may need a few seconds to list a change.
+confirm() {
+	for pause in 0 2 4; do
+		sleep $pause
+		list
+		is_as_wanted && return
+	done
+	found=$(print_members content)
+	fail "after a change, the provider lists the $type records [${found% }] instead of [${wanted% }]"
+}
+
+compare() { # ADDRESSES
+	wanted=$1
+	found=$(print_members content)
+	is_as_wanted ||
+		fail "the provider lists the $type records [${found% }], but the zone's name servers have [$1]; check that the zone is served by this provider and account"
+}
+
+create_all() { # VALUES
+	is_changed=''
+	for value in $1; do
+		has "$value" && continue
+		run create --content="$value" --ttl "$ttl"
+		wanted="$wanted$value " is_changed=1
+	done
+	[ -z "$is_changed" ] || confirm
+}
+
+delete_all() { # VALUES
+	for value in $1; do
+		has "$value" || continue
+		run delete --content="$value" --ttl "$ttl"
+		unwanted="$unwanted$value " rest=$wanted wanted=''
+		for one in $rest; do
+			[ "$one" = "$value" ] || wanted="$wanted$one "
+		done
+	done
+	[ -z "$unwanted" ] || confirm
+}
+
+change() { # TYPE NAME ADD REMOVE KEEP
+	type=$1 name=$2 wanted='' unwanted='' ttl=$SWARM_TTL
 	list
+	[ -n "$3$4" ] || { compare "$5"; return; }
+	[ "$type" = TXT ] || wanted=$(print_members content)
+	[ -z "${SWARM_KEEPS_TTL:-}" ] || for one in $(print_members ttl); do
+		ttl=${one#null}
+		ttl=${ttl:-0} # Lexicon then sends none
+	done
 	# A name that was only covered by a wildcard has none of the records to keep.
 	case $listed in
-	*'[]') missing=${5:-$3} ;;
-	*) missing=$3 ;;
+	*'[]') create_all "${5:-$3}" ;;
+	*) create_all "$3" ;;
 	esac
-	for value in $missing; do
-		has_any "$value" || run create --content="$value" --ttl "$SWARM_TTL"
+	[ -z "$4" ] || [ -z "$5" ] || has_any "$5" ||
+		fail "the provider lists none of the $type records [$5], so nothing is deleted"
+	delete_all "$4"
+}
+
+# Each name is changed in its own process, so that one failure stops no other name.
+status=0
+while [ $# -ge 5 ]; do
+	started='' count=0
+	while [ $# -ge 5 ] && [ $((count += 1)) -le "${SWARM_AT_ONCE:-1}" ]; do
+		change "$@" &
+		started="$started $!"
+		shift 5
 	done
-	[ -z "$missing" ] || [ -z "$4" ] || list
-	for value in $4; do
-		# shellcheck disable=SC2086
-		[ -z "$5" ] || await_any $5
-		! has_any "$value" || run delete --content="$value" --ttl "$SWARM_TTL"
+	for process in $started; do
+		wait "$process" || status=1
 	done
-	shift 5
 done
+exit $status

@@ -43,6 +43,12 @@ LOCAL_TYPE(dns_host, "DNSHost",
 	U64(ttl_s, "TTL", 7, 0));
 #undef THIS
 
+#define THIS struct dns_created
+LOCAL_TYPE(dns_created, "DNSCreated",
+	STRING(name, "Name", 1, 0),
+	TIME(unused_since, "UnusedSince", 2, 0));
+#undef THIS
+
 #define THIS struct dns_keeper
 TYPE(dns_keeper, "DNSKeeper",
 	PTR(provider, "Provider", 1, 0, dns_provider),
@@ -53,7 +59,8 @@ TYPE(dns_keeper, "DNSKeeper",
 	BOOL(is_checking, "IsChecking", 6, 0),
 	STRING(failure, "Failure", 7, 0),
 	U64(failures, "Failures", 8, 0),
-	TIME(failed_at, "FailedAt", 9, 0));
+	TIME(failed_at, "FailedAt", 9, 0),
+	LIST(created, "Created", 10, OMIT | SINCE(RELEASE_0_8), dns_created));
 #undef THIS
 
 #define THIS struct public_dns

@@ -12,7 +12,9 @@
 /* A node's label: its addresses on the other side of NAT, with commas. */
 #define LABEL_PUBLIC_ADDRESS "swarm.public-address"
 
+/* Clusters store this name, so a new default needs a migration. */
 #define DNS_IMAGE_DEFAULT "ghcr.io/dns-lexicon/dns-lexicon:3.25.2"
+#define DNS_IMAGE_ARCHITECTURE "x86_64" /* the only one of that image */
 #define DNS_TTL_S 60 /* the lowest that most providers accept */
 
 /* An address in A or AAAA records. */
@@ -56,6 +58,12 @@ struct dns_hosts { /* sorted by address */
 	uint32_t count;
 };
 
+/* A name that had no records of its own before the cluster created them. */
+struct dns_created {
+	const char *name;
+	int64_t unused_since; /* 0: a route has the name */
+};
+
 struct dns_keeper {
 	/* Either may be NULL. A candidate that passes its check replaces the
 	 * provider. */
@@ -67,6 +75,7 @@ struct dns_keeper {
 	const char *failure;
 	uint64_t failures; /* in a row */
 	int64_t failed_at;
+	LIST_OF(struct dns_created) created;
 };
 
 struct public_dns {

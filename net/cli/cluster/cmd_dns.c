@@ -17,6 +17,7 @@
 #define FILE_MAX 16384
 #define LOOKUP_NS (60 * NS_PER_S)
 #define PAUSE_MS 300
+#define REMOVAL_S 40 /* from a host's failure until its records are deleted */
 
 static struct strings
 texts_of(const json_t *array, struct arena *a)
@@ -118,6 +119,7 @@ struct setup {
 	const struct parsed *p;
 	struct strings zones, replaced, credentials;
 	const char *image;
+	long long ttl_s;    /* the longest of the names that will be kept */
 	const char *secret; /* identifies this command's candidate */
 };
 
@@ -187,7 +189,7 @@ poll_names(struct wait *w, struct err *e)
 
 /* Returns the number of names that would change, or -errno. */
 static int
-preview(struct cli *cli, const struct setup *s, struct err *e)
+preview(struct cli *cli, struct setup *s, struct err *e)
 {
 	struct arena *a = &cli->arena;
 	json_auto_t *all = NULL;
@@ -201,7 +203,11 @@ preview(struct cli *cli, const struct setup *s, struct err *e)
 	for (size_t i = 0; count >= 0 && i < json_array_size(all); i++) {
 		const json_t *row = json_array_get(all, i);
 		const bool is_left = *tree_str(row, "Reason") != '\0';
+		const long long ttl_s =
+			json_integer_value(tree_get(row, "TTL"));
 
+		if (!is_left && ttl_s > s->ttl_s)
+			s->ttl_s = ttl_s;
 		count += str_eq(tree_str(row, "State"), "changing");
 		fprintf(cli->out, "%s: %s%s\n",
 			cli_clean(a, tree_str(row, "Name")),
@@ -212,7 +218,7 @@ preview(struct cli *cli, const struct setup *s, struct err *e)
 }
 
 static int
-confirm(struct cli *cli, const struct setup *s, struct err *e)
+confirm(struct cli *cli, struct setup *s, struct err *e)
 {
 	const int r = preview(cli, s, e);
 
@@ -262,10 +268,12 @@ poll_check(struct wait *w, struct err *e)
 			       str_or(tree_str(now, "Rejection"),
 				      "another command has replaced them"));
 	fprintf(w->cli->out,
-		"The cluster now keeps the records of its routes in %s. To "
-		"follow the changes: swarm dns ls\n",
+		"The cluster now keeps the records of its routes in %s. New "
+		"visitors avoid a failed host after about %lld s. To follow "
+		"the changes: swarm dns ls\n",
 		cli_clean(&w->cli->arena,
-			  joined(s->zones, ", ", &w->cli->arena)));
+			  joined(s->zones, ", ", &w->cli->arena)),
+		REMOVAL_S + s->ttl_s);
 	return CLI_OK;
 }
 
@@ -274,14 +282,17 @@ cmd_set(struct cli *cli, const struct parsed *p)
 {
 	struct setup s = { { cli, poll_names, .timeout_ns = LOOKUP_NS,
 			     .pause_ms = PAUSE_MS },
-			   .p = p };
+			   .p = p,
+			   .ttl_s = DNS_TTL_S };
 	struct err e = { 0 };
 
 	if (read_credentials(cli, &s, &e) < 0 ||
 	    read_settings(cli, &s, &e) < 0 || wait_until(&s.wait, &e) < 0 ||
 	    confirm(cli, &s, &e) < 0 || submit(cli, &s, &e) < 0)
 		return cli_fail_err(cli, &e);
-	fputs("Testing the credentials with a TXT record...\n", cli->out);
+	fputs("Testing the credentials with a TXT record, and comparing the "
+	      "records with the name servers...\n",
+	      cli->out);
 	(void)fflush(cli->out);
 	s.wait = (struct wait){ cli, poll_check, "swarm dns ls",
 				.pause_ms = PAUSE_MS };

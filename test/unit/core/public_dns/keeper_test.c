@@ -2,7 +2,10 @@
  * hosts, the leader and the provider. */
 #include "core/api/control.h"
 #include "core/base/rand.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/system/lexicon.h"
+#include "core/public_dns/created.h"
+#include "core/public_dns/updates.h"
 #include "test/unit/core/public_dns/leader.h"
 
 #define FIRST_TWO "203.0.113.1,203.0.113.2"
@@ -13,6 +16,8 @@
 
 static enum { WORKS, FAILS, HANGS, LIES } provider;
 static unsigned run_count;
+static const char *stuck_name; /* a task that changes it never ends */
+static const char *last_words; /* the arguments of the last task */
 
 static int
 ask(enum op op, const char *body)
@@ -38,7 +43,7 @@ keeper(void)
 /* Does what the arguments ADD and REMOVE say, without the script's own guard.
  */
 static void
-change_zone(const char *add, const char *remove)
+change_zone(const char *add, const char *remove, const char *keep)
 {
 	const char *now = "", *was = records;
 
@@ -53,7 +58,7 @@ change_zone(const char *add, const char *remove)
 					   *now != '\0' ? "," : "", x);
 	}
 	records = now;
-	OK(*now != '\0');
+	OK(*now != '\0' || *keep == '\0');
 }
 
 static void
@@ -81,9 +86,15 @@ run_lexicon(void)
 	if (t == NULL || provider == HANGS)
 		return;
 	args = &t->spec.container->args;
+	if (stuck_name != NULL && strings_has(args, stuck_name))
+		return;
 	run_count++;
+	last_words = "";
+	for (uint32_t i = 0; i < args->count; i++)
+		last_words =
+			arena_printf(&arena, "%s|%s", last_words, args->v[i]);
 	if (provider == WORKS && str_eq(args->v[2], "A"))
-		change_zone(args->v[4], args->v[5]);
+		change_zone(args->v[4], args->v[5], args->v[6]);
 	put_status(t, (struct task_status){ .state = provider == FAILS
 							     ? TASK_FAILED
 							     : TASK_COMPLETE });
@@ -120,6 +131,7 @@ static void
 begin_keeping(const char *first_records, const char *settings)
 {
 	provider = WORKS;
+	stuck_name = NULL;
 	begin(first_records);
 	live_s(61);
 	EQ(ask(OP_DNS_SET, settings), 200);
@@ -289,6 +301,87 @@ T(a_leaving_proxy_waits_for_a_longer_ttl_up_to_five_minutes)
 		   NULL);
 		end();
 	}
+}
+
+T(only_a_tested_provider_is_accepted_and_its_records_are_compared)
+{
+	begin_keeping(ALL, SETTINGS(""));
+	OK(strstr(last_words,
+		  "|A|" SITE "|||203.0.113.1 203.0.113.2 203.0.113.3") != NULL);
+	EQ(ask(OP_DNS_SET, "{\"Provider\":\"namecheap\",\"Zones\":[\"example."
+			   "com\"],\"Credentials\":[\"TOKEN=abcdefgh\"]}"),
+	   400);
+	end();
+}
+
+T(the_default_image_runs_on_a_manager_with_its_architecture)
+{
+	struct node_object *n;
+
+	begin_keeping(ALL, SETTINGS(""));
+	n = ct_node(&cluster, cluster.controllers->node_id);
+	n->description.platform.architecture = "aarch64";
+	ct_node_put(&cluster, n);
+	n = ct_node(&cluster, "node2");
+	n->spec.role = ROLE_MANAGER;
+	ct_node_put(&cluster, n);
+	provider = HANGS;
+	set_state("node3", NODE_DOWN);
+	live_s(40);
+	EQ_STR(((const struct task *)state_get(cluster.state, OBJECT_TASK,
+					       keeper()->task_id))
+		       ->node_id,
+	       "node2");
+	end();
+}
+
+T(a_name_that_has_just_lost_a_foreign_address_stays_empty_for_a_while)
+{
+	begin_keeping(FOREIGN, SETTINGS(""));
+	records = "";
+	live_s(NAME_FOREIGN_NS / NS_PER_S - 70);
+	EQ(run_count, 0);
+	live_s(140);
+	EQ_STR(records, ALL);
+	end();
+}
+
+T(only_records_that_the_cluster_has_created_go_with_their_route)
+{
+	const unsigned unused_s = CREATED_UNUSED_NS / NS_PER_S;
+
+	for (int is_created = 0; is_created < 2; is_created++) {
+		begin_keeping(is_created ? "" : ALL, SETTINGS(""));
+		ct_delete(&cluster, OBJECT_SERVICE, "web");
+		live_s(unused_s - 60);
+		add_site("web", SITE);
+		live_s(120);
+		ct_delete(&cluster, OBJECT_SERVICE, "web");
+		live_s(unused_s - 60);
+		elect();
+		EQ_STR(records, ALL);
+		live_s(120);
+		EQ_STR(records, is_created ? "" : ALL);
+		EQ(keeper()->created.count, 0);
+		end();
+	}
+}
+
+T(a_name_whose_retry_hangs_delays_no_other)
+{
+	begin_keeping(ALL, SETTINGS(""));
+	provider = FAILS;
+	set_state("node3", NODE_DOWN);
+	live_s(35);
+	provider = WORKS;
+	stuck_name = SITE;
+	live_s(30);
+	OK(!str_empty(keeper()->task_id));
+	add_site("blog", "blog.example.com");
+	live_s(15);
+	OK(strstr(last_words, "|blog.example.com|") != NULL);
+	EQ_STR(records, FIRST_TWO);
+	end();
 }
 
 T(a_preview_says_that_no_host_has_a_public_address)

@@ -17,7 +17,7 @@ static struct cluster_test cluster;
 static struct arena arena;
 static const char *records; /* with commas; NULL: DNS does not answer */
 static const char *zone;
-static bool is_alias;
+static bool is_alias, is_covered;
 static uint64_t ttl_s;
 static LIST_OF(struct call_order) calls;
 static unsigned lookup_count;
@@ -48,7 +48,8 @@ answer_lookups(void)
 				  .controllers = cluster.controllers,
 				  .call = take_call };
 	const struct dns_lookup_result found = { words(str_or(records, "")),
-						 zone, is_alias, ttl_s };
+						 zone, is_alias, ttl_s,
+						 is_covered };
 
 	public_dns_feature.part->step(&n);
 	for (uint32_t i = 0; i < calls.count; i++)
@@ -119,7 +120,7 @@ begin(const char *first_records)
 	lookup_count = 0;
 	records = first_records;
 	zone = "example.com";
-	is_alias = false;
+	is_alias = is_covered = false;
 	ttl_s = DNS_TTL_S;
 	for (int i = 1; i <= 3; i++) {
 		const char *id = arena_printf(&arena, "node%d", i);

@@ -35,7 +35,9 @@ def test_credentials_are_left_out():
     for shell in ["sh"], ["bash"], [shutil.which("busybox"), "sh"]:
         done = subprocess.run(
             [*shell, REPO + "/core/manager/system/lexicon.sh", "provider", "shop.test",
-             "A", "shop.test", "", "", ""], env={"PATH": "/run:" + os.environ["PATH"]},
+             "A", "shop.test", "", "", ""],
+            env={"PATH": "/run:" + os.environ["PATH"], "SWARM_TTL": "60"},
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         check(done.returncode == 1, (shell, done.stdout))
-        check(done.stdout.splitlines() == [shown for _, shown in ERRORS], (shell, done.stdout))
+        check(done.stdout.splitlines() == ["shop.test: " + shown for _, shown in ERRORS],
+              (shell, done.stdout))
