@@ -298,6 +298,8 @@ is_gap(struct homes_view *v, const struct mounter *m, const struct source *src)
 	if (!src->may_tie &&
 	    !(src->writes && untie_names(m->labels, &as_mount, &v->arena)))
 		return false;
+	if (!src->writes && source_contains_system(src->text))
+		return false;
 	if (m->s == NULL)
 		return src->writes && !is_in_known_folder(v, m, src);
 	return (mode_is_per_node(mode_of(&m->s->spec)) ||

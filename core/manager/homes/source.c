@@ -74,6 +74,15 @@ is_system(const char *path)
 }
 
 bool
+source_contains_system(const char *path)
+{
+	for (size_t i = 0; i < ARRAY_LEN(system_paths); i++)
+		if (path_is_within(system_paths[i], path))
+			return true;
+	return false;
+}
+
+bool
 source_overlaps(const char *x, const char *y)
 {
 	return path_is_within(x, y) || path_is_within(y, x);

@@ -48,6 +48,9 @@ const char *source_name(const struct source *src, const struct service *s,
  * other. */
 bool source_overlaps(const char *x, const char *y);
 
+/* Returns whether a system path is within this one, as in /usr. */
+bool source_contains_system(const char *path);
+
 static inline bool
 source_is_path(const char *name)
 {

@@ -407,15 +407,14 @@ T(a_path_of_the_host_that_no_backup_has_is_a_problem)
 {
 	owned(ct_fini) struct cluster_test c;
 	const struct volume_report r = {
-		.paths = { (struct path_fact[]){
-				   { "/etc/hosts", .exists = true },
-				   { "/srv", .exists = true } },
+		.paths = { (struct path_fact[]){ { "/usr", .exists = true },
+						 { "/srv", .exists = true } },
 			   2 },
 		.cut = true
 	};
 
 	begin(&c, "live", NULL);
-	mount_host_path(&c, "/etc/hosts");
+	mount_host_path(&c, "/usr");
 	controllers_volumes(c.controllers, "node1", &r);
 	ct_settle(&c);
 	(void)finish_all(&c, TASK_COMPLETE, "");
