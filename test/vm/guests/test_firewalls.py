@@ -100,6 +100,25 @@ def test_firewalld():
     is_open(g.ip, MESH, seconds=10)
 
 
+def test_a_deployment_names_the_hosts_that_close_its_port():
+    """So far, only firewalld admits port 8081."""
+    c = cluster()
+    with open(c.home + "/compose.yaml", "w") as f:
+        f.write("services: {web: {image: swarm/whoami, ports: ['8081:80']}}")
+
+    def is_reported(text):
+        def deploy():
+            said = c.swarm("compose", "-p", "shop", "up", "-d")
+            if text not in said:
+                raise Gone(said)
+            return True
+        wait_for(text, deploy)
+    is_reported("The firewall of host1 closes port 8081/tcp")
+    c.guests[0].sh("ufw allow 8081/tcp")
+    c.guests[1].sh("firewall-cmd --remove-port=8081/tcp")
+    is_reported("The firewall of host2 closes port 8081/tcp")
+
+
 def test_a_closed_port_is_no_problem():
     c = cluster()
 
