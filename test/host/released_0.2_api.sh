@@ -142,7 +142,8 @@ says 1 '' swarm volume rm data
 api 200 '.Volumes | any(.Name == "data" and .Node == "today" and keys("NodeID Driver Scope"))' GET /swarm/volumes
 input=two says 0 '' swarm secret update -q secret -
 says 0 '^two$' swarm exec web cat /run/secrets/key
-says 0 '' swarm service rollback -q web
+says 1 'accept value:secret' swarm service rollback -q web
+says 0 '' swarm service rollback -q --accept value:secret web
 says 0 '^one$' swarm exec web cat /run/secrets/key
 until_says '"exitCode":"3"' swarm events --since 30m --until 0s --filter type=task --format json
 json 0 'all(.Type == "task" and .Action == "fail") and any(.Actor.Attributes.exitCode == "3")' \
