@@ -128,6 +128,21 @@ find(const struct route_specs *all, const struct route_spec *r)
 	return NULL;
 }
 
+/* Returns the key of an access rule that only the old route has, or NULL. */
+static const char *
+dropped_rule(const struct route_spec *old, const struct route_spec *r)
+{
+	if ((old->allow.count > 0 || old->allows_cluster) &&
+	    r->allow.count == 0 && !r->allows_cluster)
+		return "allow";
+	if (old->deny.count > 0 && r->deny.count == 0)
+		return "deny";
+	if (!str_empty(old->users) && str_empty(r->users))
+		return "users";
+	return !str_empty(old->forward) && str_empty(r->forward) ? "forward"
+								 : NULL;
+}
+
 int
 routes_edit(struct service_spec *s, const struct strings *rm,
 	    const struct strings *add, struct arena *a, struct err *e)
@@ -151,6 +166,12 @@ routes_edit(struct service_spec *s, const struct strings *rm,
 		if (read_route(add->v[i], a, &r, e) < 0)
 			return -EINVAL;
 		at = find(&all, &r);
+		if (at != NULL && dropped_rule(at, &r) != NULL)
+			return err_set(e, -EINVAL,
+				       "the route %.100s would lose its access "
+				       "rule \"%s\": repeat that key, or also "
+				       "pass --route-rm to drop it",
+				       route_name(&r, a), dropped_rule(at, &r));
 		*(at != NULL ? at : array_push(&all, a)) = r;
 	}
 	if (s->endpoint == NULL && all.count > 0)

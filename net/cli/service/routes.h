@@ -5,7 +5,8 @@
 #include "core/model/objects.h"
 
 /* Applies the values of --route-rm, and then those of --route-add, which
- * replace a route with the same host and path. */
+ * replace a route with the same host and path. Fails if a replacement drops an
+ * access rule. */
 int routes_edit(struct service_spec *s, const struct strings *rm,
 		const struct strings *add, struct arena *a, struct err *e);
 

@@ -180,7 +180,9 @@ def test_a_guard_is_not_called_done_while_a_host_lacks_it():
         for h in c.hosts:
             check(routes.get(h, URL).status == 403, f"{h} lets it pass")
         w.power_off()
-        m.swarm("service", "update", "-q", "--route-add", "shop.localhost:8000", "web")
+        unguard = "service", "update", "-q", "--route-add", "shop.localhost:8000", "web"
+        check_in('would lose its access rule "allow"', m.swarm(*unguard, ok=False))
+        m.swarm(*unguard, "--route-rm", "shop.localhost")
 
 
 def cpu_seconds(h):
