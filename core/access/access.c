@@ -101,37 +101,50 @@ changes_service_orders(const struct service *was, const struct service *is)
 }
 
 static bool
-changes_orders(struct controllers *m, const struct change *c)
+changes_orders(const struct change *c)
 {
-	(void)m;
 	if (c->type == OBJECT_CLUSTER)
 		return changes_cluster_orders(c->before, c->after);
 	return c->type == OBJECT_SERVICE &&
 	       changes_service_orders(c->before, c->after);
 }
 
+/* ---- the controller ------------------------------------------------------ */
+
+struct controller {
+	bool has_new_orders;
+	struct access_expiry expiry;
+};
+
+static void
+controller_fini(void *state)
+{
+	arena_fini(&((struct controller *)state)->expiry.arena);
+}
+
 static bool
 note_change(struct controllers *m, const struct change *c)
 {
-	bool *is_outdated = feature_state(m, &access_feature);
+	struct controller *self = feature_state(m, &access_feature);
 
-	*is_outdated |= changes_orders(m, c);
-	return *is_outdated;
+	self->has_new_orders |= changes_orders(c);
+	return self->has_new_orders;
 }
 
 static void
 step(struct controllers *m, struct plan *p)
 {
-	bool *is_outdated = feature_state(m, &access_feature);
+	struct controller *self = feature_state(m, &access_feature);
 
-	(void)p;
-	m->has_new_orders |= *is_outdated;
-	*is_outdated = false;
+	m->has_new_orders |= self->has_new_orders;
+	self->has_new_orders = false;
+	access_expiry_step(&self->expiry, p);
 }
 
 const struct feature access_feature = {
 	.name = "access",
-	.size = sizeof(bool),
+	.size = sizeof(struct controller),
+	.fini = controller_fini,
 	.changed = note_change,
 	.step = step,
 	.part = &access_part,

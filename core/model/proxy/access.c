@@ -159,6 +159,21 @@ access_has_port(const struct strings *entries, const char *name, uint64_t port,
 	return false;
 }
 
+bool
+access_has_any_port(const struct strings *entries, const char *entry)
+{
+	struct entry x = { 0 }, y = { 0 };
+
+	if (!read_entry(entry, &x))
+		return false;
+	for (uint32_t i = 0; i < entries->count; i++)
+		if (strncmp(entries->v[i], entry, x.name_len + 1) == 0 &&
+		    read_entry(entries->v[i], &y) && x.protocol == y.protocol &&
+		    x.first <= y.last && y.first <= x.last)
+			return true;
+	return false;
+}
+
 int
 access_check_ports(const char *text, struct err *e)
 {

@@ -57,6 +57,8 @@ void access_replace_kept(struct cluster *c, const struct kvs *labels);
 const char *access_name_of(const struct task *t);
 bool access_has_port(const struct strings *entries, const char *name,
 		     uint64_t port, int protocol);
+/* Returns whether entries has one of the ports of entry. */
+bool access_has_any_port(const struct strings *entries, const char *entry);
 /* Checks the value of LABEL_FIREWALL_BYPASS. Fails with -EINVAL. */
 int access_check_ports(const char *text, struct err *e);
 

@@ -1,6 +1,6 @@
 /* access_test.c - the questions about ports and sockets, and the exceptions
  * that an upgrade records. */
-#include "core/access/access.h"
+#include "core/access/access_impl.h"
 
 #include "core/codec/strings.h"
 #include "core/migration/migration.h"
@@ -325,5 +325,28 @@ T(only_a_second_upgrade_of_the_managers_renews_the_record)
 	put(&w, n);
 	migrate(&w);
 	OK(strstr(kept_ports(&w), "new:9/tcp") != NULL);
+	world_close(&w);
+}
+
+T(an_exception_ends_when_two_checks_in_a_row_find_it_unused)
+{
+	struct access_expiry x = { 0 };
+	struct kept_access left;
+	struct world w;
+
+	upgrade_old_cluster(&w);
+	EQ(ask(&w, "DELETE", "/services/db", NULL), 200);
+	EQ(ask(&w, "DELETE", "/services/panel", NULL), 200);
+	left = access_expire(&x, w.state, &w.arena);
+	EQ(left.ports.count + left.sockets.count, 2);
+	EQ(create(&w, "", DB(PORT(7001, ""))), 201);
+	left = access_expire(&x, w.state, &w.arena);
+	EQ_STR(joined(&w, left.ports), "db:7000-7001/tcp");
+	EQ(left.sockets.count, 0);
+	EQ(update(&w, "db", "", DB(PORT(7001, ",\"HostIP\":\"127.0.0.1\""))),
+	   200);
+	EQ(access_expire(&x, w.state, &w.arena).ports.count, 1);
+	EQ(access_expire(&x, w.state, &w.arena).ports.count, 0);
+	arena_fini(&x.arena);
 	world_close(&w);
 }
