@@ -11,7 +11,6 @@
 #include "core/model/status.h"
 #include "core/model/text.h"
 #include "core/protocol/volume.h"
-#include "core/protocol/volume/untie.h"
 #include "core/state/tags.h"
 
 static bool
@@ -168,8 +167,12 @@ own_policy(struct homes_view *v, const struct volume_object *o)
 {
 	struct backup_policy p = backup_policy_of(state_cluster(v->state), o);
 
-	if (p.schedule == NULL && is_covered_by_default(v, o))
+	if (p.schedule == NULL && is_covered_by_default(v, o)) {
 		p.schedule = BACKUP_SCHEDULE_DEFAULT;
+		/* No user has agreed to an outage each night. */
+		if (p.mode == BACKUP_STOP)
+			p.mode = BACKUP_PAUSE;
+	}
 	/* No later container gets the anonymous volume of a removed one. */
 	if (p.schedule != NULL && o->claims.count == 0 &&
 	    volume_is_anonymous(o->name) && !coverage_is_used(v, o))
@@ -215,22 +218,12 @@ struct mounter {
 	const struct kvs *labels;
 };
 
-static bool
-is_memory(const struct kvs *options)
-{
-	const char *type = kvs_get(options, "type");
-
-	return str_eq(type, "tmpfs") || str_eq(type, "ramfs");
-}
-
 /* The options of a volume may mount a file server or a device. */
 static bool
 is_foreign_volume(struct homes_view *v, const struct source *src)
 {
 	const struct volumes all = homes_named(v, src->text);
 
-	if (src->options != NULL && is_memory(src->options))
-		return false;
 	for (uint32_t i = 0; i < all.count; i++)
 		if (!backup_is_possible(all.v[i]) &&
 		    !backups_are_declined(all.v[i]) &&
@@ -285,21 +278,10 @@ has_run_with(struct homes_view *v, const struct service *s,
 static bool
 is_gap(struct homes_view *v, const struct mounter *m, const struct source *src)
 {
-	const struct mount as_mount = { .source = src->text,
-					.target = src->target };
-
-	if (src->device || says_off(&src->labels) ||
-	    untie_list_names(kvs_get(m->labels, LABEL_EPHEMERAL), &as_mount,
-			     &v->arena))
+	if (!source_needs_backup(src, m->labels, &v->arena))
 		return false;
 	if (!src->folder)
 		return is_foreign_volume(v, src);
-	/* Each host has its own system paths, and its own untied files. */
-	if (!src->may_tie &&
-	    !(src->writes && untie_names(m->labels, &as_mount, &v->arena)))
-		return false;
-	if (!src->writes && source_contains_system(src->text))
-		return false;
 	if (m->s == NULL)
 		return src->writes && !is_in_known_folder(v, m, src);
 	return (mode_is_per_node(mode_of(&m->s->spec)) ||

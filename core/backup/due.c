@@ -70,8 +70,9 @@ starts_immediately(const struct state *state, const struct volume_object *o)
 {
 	const struct cluster *c = state_cluster(state);
 
-	return (protect_is_on(&o->labels) || !backup_has_label(c, o)) &&
-	       backup_policy_of(c, o).mode != BACKUP_STOP;
+	return protect_is_on(&o->labels)
+		       ? backup_policy_of(c, o).mode != BACKUP_STOP
+		       : !backup_has_label(c, o);
 }
 
 static int64_t

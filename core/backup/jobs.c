@@ -11,6 +11,7 @@
 #include "core/manager/homes/jobs.h"
 #include "core/manager/homes/replace.h"
 #include "core/manager/system/system.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 
@@ -272,8 +273,11 @@ choose_node(struct job_turn *t)
 		return t->o != NULL ? homes_node(t->v, t->o->node_id) : NULL;
 	if (j->of.kind == BACKUP_OF_IMAGE && j->verb == BACKUP_SAVE)
 		return series_image_node(t->v, j->of.name);
+	/* The previous release would only list the backups. */
 	if (s != NULL && s->failures == 0 &&
 	    jobs_node_is_up(t->v, s->node_id) &&
+	    !(j->verifies &&
+	      upgrade_is_older(homes_node(t->v, s->node_id), RELEASE_0_8)) &&
 	    (j->verb != BACKUP_SAVE ||
 	     homes_node(t->v, s->node_id)->raft_id != 0))
 		return homes_node(t->v, s->node_id);

@@ -132,6 +132,27 @@ save_all_volumes(struct job_request *w)
 		fail_gaps(w, t->name, coverage_container_gaps(&w->v, t));
 }
 
+/* The default schedule stops no service, but a command obeys the mode. That
+ * concerns the requested volumes, and the others of their tasks. */
+static bool
+stops_on_request(struct job_request *w, const struct backup_job *j)
+{
+	const struct volume_object *o =
+		homes_get(&w->v, OBJECT_VOLUME, j->of.volume_id);
+	const struct volumes named =
+		homes_named(&w->v, str_or(w->r.volume, ""));
+	bool is_requested = str_empty(w->r.volume);
+
+	if (o == NULL || j->policy.mode != BACKUP_PAUSE)
+		return false;
+	for (uint32_t i = 0; i < named.count; i++)
+		is_requested |= str_eq(named.v[i]->head.id, o->head.id) ||
+				claims_overlap(named.v[i], o);
+	return is_requested &&
+	       backup_policy_of(state_cluster(w->v.state), o).mode ==
+		       BACKUP_STOP;
+}
+
 /* Images share their tags. */
 static void
 mark_by_hand(struct job_request *w)
@@ -147,6 +168,8 @@ mark_by_hand(struct job_request *w)
 			continue;
 		to = edits_change(all, j);
 		to->is_by_hand = true;
+		if (stops_on_request(w, j))
+			to->policy.mode = BACKUP_STOP;
 		to->is_detached = w->c->r->params.detached;
 	}
 }

@@ -88,11 +88,33 @@ gets_backups(const struct service_spec *s, const struct holdings *h)
 		sources_of(&(struct service){ .spec = *s }, &s->task, &a);
 
 	for (uint32_t i = 0; h->has_default_backups && i < all.count; i++)
-		if ((all.v[i].may_tie || all.v[i].options != NULL) &&
+		if (all.v[i].may_tie &&
 		    kvs_get(&all.v[i].labels, LABEL_BACKUP) == NULL &&
 		    !behavior_has(&all.v[i].labels,
 				  BEHAVIOR_CREATES_RESTORE_POINTS))
 			return true;
+	return false;
+}
+
+/* The spec shows all such mounts, except a volume that got its options from
+ * "volume create", and a directory on a shared file system. */
+static bool
+has_mount_without_backup(const struct service_spec *s, const struct holdings *h)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct sources all =
+		sources_of(&(struct service){ .spec = *s }, &s->task, &a);
+
+	for (uint32_t i = 0; h->has_backups && i < all.count; i++) {
+		const struct source *x = &all.v[i];
+		const bool is_claimed = x->may_tie &&
+					(x->writes || x->in_project) &&
+					!mode_is_per_node(mode_of(s));
+
+		if (source_needs_backup(x, &s->labels, &a) &&
+		    (x->folder ? !is_claimed : x->writes && x->options != NULL))
+			return true;
+	}
 	return false;
 }
 
@@ -154,11 +176,16 @@ const struct release_change release_changes[] = {
 	  "set " PROTECT_KEY " in the compose file, and deploy it",
 	  has_unreplicated_folder, false },
 	{ "every volume and bind mount in use is backed up daily, which needs "
-	  "its size in the backup target and on its host; a mount that cannot "
-	  "be backed up is reported as a problem",
+	  "its size in the backup target and on its host",
 	  "see the sizes with \"swarm volume ls\"; to opt out, set the "
 	  "label " LABEL_BACKUP "=off on the service or volume",
 	  gets_backups, false },
+	{ "a mount that cannot be backed up is reported as a problem, and "
+	  "makes "
+	  "\"swarm backup create\" and restore tests fail",
+	  "move its files to a named volume, or list its target in the "
+	  "label " LABEL_EPHEMERAL,
+	  has_mount_without_backup, false },
 	{ "an update is rejected if it leaves data in an anonymous volume "
 	  "behind; this also applies to an image's VOLUME, which is not listed",
 	  "use a named volume, set the label " LABEL_EPHEMERAL

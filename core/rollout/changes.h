@@ -17,9 +17,9 @@
 /* The objects of a cluster. Only the fields of the API are read. */
 struct holdings {
 	struct object_span nodes, services;
-	/* There is a backup target, but no schedule or "off" for all volumes.
-	 * Only the client sets this. */
-	bool has_default_backups;
+	/* Only the client sets these. The first: there is a backup target, and
+	 * the cluster's schedule is not "off". The second: it has none. */
+	bool has_backups, has_default_backups;
 };
 
 struct release_change {

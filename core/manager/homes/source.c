@@ -73,8 +73,9 @@ is_system(const char *path)
 	return str_ends(path, ".sock");
 }
 
-bool
-source_contains_system(const char *path)
+/* Returns whether a system path is within this one, as in /usr. */
+static bool
+contains_system(const char *path)
 {
 	for (size_t i = 0; i < ARRAY_LEN(system_paths); i++)
 		if (path_is_within(system_paths[i], path))
@@ -299,4 +300,28 @@ source_name(const struct source *src, const struct service *s, uint64_t slot,
 	/* The node rejects a task whose template fails. */
 	return expand_text(src->text, &names, a, &name, &e) == 0 ? name
 								 : src->text;
+}
+
+static bool
+is_memory(const struct kvs *options)
+{
+	const char *type = kvs_get(options, "type");
+
+	return str_eq(type, "tmpfs") || str_eq(type, "ramfs");
+}
+
+bool
+source_needs_backup(const struct source *src, const struct kvs *labels,
+		    struct arena *a)
+{
+	const struct mount m = { .source = src->text, .target = src->target };
+
+	if (src->device || str_eq(kvs_get(&src->labels, LABEL_BACKUP), "off") ||
+	    untie_list_names(kvs_get(labels, LABEL_EPHEMERAL), &m, a))
+		return false;
+	if (!src->folder)
+		return src->options == NULL || !is_memory(src->options);
+	/* Each host has its own system paths, and its own untied files. */
+	return src->writes ? src->may_tie || untie_names(labels, &m, a)
+			   : src->may_tie && !contains_system(src->text);
 }

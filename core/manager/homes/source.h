@@ -48,8 +48,10 @@ const char *source_name(const struct source *src, const struct service *s,
  * other. */
 bool source_overlaps(const char *x, const char *y);
 
-/* Returns whether a system path is within this one, as in /usr. */
-bool source_contains_system(const char *path);
+/* Returns whether new hosts would be missing its files, and no label says that
+ * this is fine. labels are those of its service or container. */
+bool source_needs_backup(const struct source *src, const struct kvs *labels,
+			 struct arena *a);
 
 static inline bool
 source_is_path(const char *name)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "core/base/str.h"
 #include "core/model/backup_policy.h"
 #include "net/cli/rollout/rollout.h"
 #include "net/cli/tree.h"
@@ -33,11 +34,12 @@ get_backups(struct cli *cli, struct holdings *h, struct err *e)
 	json_auto_t *target = NULL, *swarm = NULL;
 	const int r = cli_get(cli, "/backups/target", &target, e)
 			      ?: cli_get(cli, "/swarm", &swarm, e);
+	const char *schedule = json_string_value(
+		json_object_get(tree_get(swarm, "Spec.Labels"), LABEL_BACKUP));
 
-	h->has_default_backups =
-		r == 0 && !tree_bool(target, "Target.ReadOnly") &&
-		json_object_get(tree_get(swarm, "Spec.Labels"), LABEL_BACKUP) ==
-			NULL;
+	h->has_backups = r == 0 && !tree_bool(target, "Target.ReadOnly") &&
+			 !str_eq(schedule, "off");
+	h->has_default_backups = h->has_backups && str_empty(schedule);
 	return r == -ENOENT ? 0 : r;
 }
 

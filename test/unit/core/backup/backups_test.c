@@ -384,6 +384,26 @@ T(volumes_in_use_have_a_schedule_unless_a_label_declines)
 	EQ(scheduled_volumes(&c), 0);
 }
 
+T(the_default_schedule_stops_no_service_but_a_command_does)
+{
+	owned(ct_fini) struct cluster_test c;
+	unsigned stops = 0;
+
+	begin(&c, "stop", NULL);
+	set_label(&c, LABEL_BACKUP, NULL);
+	ct_wait_ms(&c, DAY_MS);
+	(void)finish_all(&c, TASK_COMPLETE, "backup-job");
+	state_each (struct backup_job, j, c.state, OBJECT_BACKUP_JOB)
+		if (j->of.kind == BACKUP_OF_VOLUME && j->phase != BACKUP_ENDED)
+			EQ(j->policy.mode, BACKUP_PAUSE);
+	EQ(scheduled_volumes(&c), 2);
+	EQ(ask(&c, OP_BACKUP_JOB_NEW, "", SAVE_A), 201);
+	state_each (struct backup_job, j, c.state, OBJECT_BACKUP_JOB)
+		stops += j->phase != BACKUP_ENDED &&
+			 j->policy.mode == BACKUP_STOP;
+	EQ(stops, 2);
+}
+
 T(a_backup_of_the_state_includes_the_volumes_for_any_client)
 {
 	owned(ct_fini) struct cluster_test c;

@@ -141,6 +141,25 @@ T(a_route_with_an_allow_list_is_listed)
 	   others + 1);
 }
 
+T(a_mount_that_cannot_be_backed_up_is_listed)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct service *s = (struct service *)service("web", NULL, false, &a);
+	const void *const one[] = { s };
+	struct holdings h = { .services = { one, 1 } };
+	struct mount *m = array_add(&s->spec.task.container->mounts, &a);
+	uint32_t others;
+
+	*m = (struct mount){ MOUNT_BIND, "/srv", "/srv", .read_only = true };
+	others = changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count;
+	h.has_backups = true;
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others + 1);
+	m->source = "/etc/localtime";
+	EQ(changes_since(release_changes, RELEASE_PREVIOUS, &h, &a).count,
+	   others);
+}
+
 T(silent_changes_are_reported_until_they_are_accepted)
 {
 	owned(arena_fini) struct arena a = { 0 };
