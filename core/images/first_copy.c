@@ -16,6 +16,7 @@ struct pullers {
 	size_t count;
 };
 
+/* A copy on a host that does not list its images would never be found. */
 static struct pullers
 pullers_of(const struct controllers *m)
 {
@@ -25,7 +26,8 @@ pullers_of(const struct controllers *m)
 		const struct node_object *n = m->nodes.v[i]->object;
 
 		if (n != NULL && n->status.state == NODE_READY &&
-		    !witness_is(&n->spec) && n->status.disk < DISK_NEARLY_FULL)
+		    m->nodes.v[i]->images_known && !witness_is(&n->spec) &&
+		    n->status.disk < DISK_NEARLY_FULL)
 			ret.v[ret.count++] = m->nodes.v[i];
 	}
 	return ret;

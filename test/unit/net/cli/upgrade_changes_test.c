@@ -33,6 +33,7 @@ shown(enum swarm_release runs, enum swarm_release from, bool is_ahead,
 		  "\"ContainerSpec\":{}}}},{\"Spec\":{\"Name\":\"web\","
 		  "\"TaskTemplate\":{\"ContainerSpec\":{}}}}]",
 		  0 },
+		{ "GET /backups/target", 404, "{\"message\":\"none\"}", 0 },
 		{ 0 },
 	};
 	struct fake f = { .answers = answers };
