@@ -7,6 +7,7 @@
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/manager/controllers.h"
+#include "core/model/disk_space.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/protocol/volume/unnamed.h"
@@ -34,10 +35,16 @@ static const char *
 how_to_recover(const struct assessment *w, const struct service *s,
 	       const struct task *t)
 {
-	return arena_printf(w->a,
-			    "the data stays recoverable for a week: swarm "
-			    "service recover --task %.12s %s DIRECTORY",
-			    t->head.id, s->spec.name);
+	const struct node_object *n =
+		state_get(w->v.state, OBJECT_NODE, str_or(t->node_id, ""));
+
+	return arena_printf(
+		w->a, "%s: swarm service recover --task %.12s %s DIRECTORY",
+		n != NULL && n->status.disk >= DISK_NEARLY_FULL
+			? "the data is deleted, because its node's disk is "
+			  "nearly full; to save it first"
+			: "the data stays recoverable for a week",
+		t->head.id, s->spec.name);
 }
 
 static void

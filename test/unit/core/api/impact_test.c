@@ -6,6 +6,7 @@
 
 #include "core/codec/strings.h"
 #include "core/model/compose_names.h"
+#include "core/model/disk_space.h"
 #include "core/model/stack/protect.h"
 #include "core/protocol/volume/unnamed.h"
 #include "test/unit/core/point/shop.h"
@@ -331,6 +332,7 @@ T(data_in_an_anonymous_volume_stops_only_our_own_client)
 {
 	const char *next = SPEC("shop", "web", "", V("2"), "");
 	const char *deploy = "POST /stacks/shop/deploy";
+	struct node_object *n;
 	struct task *t;
 
 	OPEN(s);
@@ -366,6 +368,11 @@ T(data_in_an_anonymous_volume_stops_only_our_own_client)
 				     ",\"" LABEL_EPHEMERAL "\":\"/data\"",
 				     V("2"), ""))),
 		"data:");
+	n = object_clone(state_get(s.c.state, OBJECT_NODE,
+				   task_of(&s, "shop_web")->node_id));
+	n->status.disk = DISK_NEARLY_FULL;
+	ct_put(&s.c, n, TX_ANY);
+	HAS(of_put(&s, deploy, with(&s, next)), "the data is deleted");
 }
 
 T(a_service_with_data_stops_waiting_for_its_host_only_if_that_is_accepted)
