@@ -22,6 +22,7 @@
 #include "net/socket/kept_connections.h"
 
 #define SNAPSHOT_JOB UINT64_MAX /* the ID of all jobs for exports */
+#define SNAPSHOTS_MAX 64	/* that are being taken, or wait for that */
 #define SENDERS_MAX 64		/* concurrent senders */
 /* How long a tunnel waits for its next look. The source waits longer. */
 #define TUNNEL_MS UINT64_C(15000)
@@ -46,7 +47,7 @@ struct job {
 	int pause_fd; /* for the shims, until its one pause; or -1 */
 	int peer_fd;  /* is kept if the job succeeds; or -1 */
 	char *peer;
-	struct child *child;
+	struct child *child;	       /* NULL: a snapshot waits for its turn */
 	struct snapshot_job *snapshot; /* or NULL */
 };
 
@@ -184,6 +185,8 @@ on_report(void *ctx, const void *report)
 	deliver(j, &r);
 }
 
+static void start_next_snapshot(struct volume_jobs *v);
+
 static void
 on_ended(void *ctx, int code)
 {
@@ -195,6 +198,7 @@ on_ended(void *ctx, int code)
 				     fs_take(&j->peer_fd), j->peer);
 	end(j, code == CHILD_KILLED ? "its process was killed"
 				    : "its process failed");
+	start_next_snapshot(v);
 }
 
 static void
@@ -204,7 +208,8 @@ cancel(struct volume_jobs *v, uint64_t id)
 		struct job *j = container_of(it, struct job, link);
 
 		if (j->id == id || id == 0) {
-			child_kill(j->child);
+			if (j->child != NULL)
+				child_kill(j->child);
 			if (j->snapshot != NULL)
 				j->snapshot->ended(j->snapshot, NULL);
 			job_free(j);
@@ -320,10 +325,10 @@ volume_jobs_start(struct daemon *d, const struct volume_job *job)
 		start(d, *job);
 }
 
-void
-volume_jobs_snapshot(struct daemon *d, struct snapshot_job *s)
+static int
+start_snapshot(struct job *j, struct err *e)
 {
-	struct volume_order order = s->order;
+	struct volume_order order = j->snapshot->order;
 	const struct volume_job job = { JOB_EXPORT, SNAPSHOT_JOB,
 					.orders.all = { &order, 1 } };
 	const struct child_config config = {
@@ -331,13 +336,42 @@ volume_jobs_snapshot(struct daemon *d, struct snapshot_job *s)
 		.order_type = &volume_job_type,
 		.order = &job,
 	};
-	struct job *j = job_new(d, SNAPSHOT_JOB);
+
+	order.name = j->snapshot->source;
+	return start_child(j, config, true, e);
+}
+
+/* They are taken one at a time, so that each one's check for room sees the
+ * earlier ones. */
+static void
+start_next_snapshot(struct volume_jobs *v)
+{
 	struct err e;
 
-	order.name = s->source;
-	j->snapshot = s;
-	if (start_child(j, config, true, &e) < 0)
+	list_each_safe (it, tmp, &v->running) {
+		struct job *j = container_of(it, struct job, link);
+
+		if (j->id != SNAPSHOT_JOB)
+			continue;
+		if (j->child != NULL || start_snapshot(j, &e) == 0)
+			return;
 		end(j, e.msg);
+	}
+}
+
+void
+volume_jobs_snapshot(struct daemon *d, struct snapshot_job *s)
+{
+	struct job *j = job_new(d, SNAPSHOT_JOB);
+	unsigned count = 0;
+
+	j->snapshot = s;
+	list_each_of (struct job, other, &d->volume_jobs->running)
+		count += other->id == SNAPSHOT_JOB;
+	if (count > SNAPSHOTS_MAX)
+		end(j, "too many exports are waiting for one");
+	else
+		start_next_snapshot(d->volume_jobs);
 }
 
 /* ---- other nodes --------------------------------------------------------- */

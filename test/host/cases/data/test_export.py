@@ -6,6 +6,7 @@ import socket
 import struct
 import subprocess
 import tarfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pool
 from cluster import Cluster, DiskCluster
@@ -141,6 +142,10 @@ def test_a_volume_in_use_is_exported_as_of_one_instant():
             a, b = (int(tar.extractfile(f"./{t}/number").read()) for t in "ab")
         check(status == 0 and a - b in (0, 1) and b <= began, (status, a, b, began))
         wait_for("the snapshot is deleted", lambda: not snapshots(m))
+
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(lambda n: m.swarm("volume", "export", "-o", f"{c.dir}/{n}.tar", "db"), range(3)))
+        wait_for("concurrent exports leave nothing", lambda: not snapshots(m))
 
         export = SlowExport(m)
         check(snapshots(m), "there is no snapshot")
