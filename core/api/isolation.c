@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "core/api/impact/impact.h"
 #include "core/api/rights/rights.h"
 #include "core/api/secret.h"
 #include "core/base/map.h"
@@ -12,6 +11,7 @@
 #include "core/model/compose_names.h"
 #include "core/model/point.h"
 #include "core/model/naming.h"
+#include "core/model/stack_entry.h"
 #include "core/model/volumes.h"
 #include "core/state/tags.h"
 
@@ -25,6 +25,7 @@ struct production {
 	struct arena *a;
 	LIST_OF(const char *) values;
 	LIST_OF(const struct content *) contents;
+	LIST_OF(const struct mount *) mounts;
 	bool exists;
 };
 
@@ -57,11 +58,12 @@ add_contents(struct production *p, const struct state *s, struct ref_list refs)
 
 static void
 add_service(struct production *p, const struct state *s,
-	    const struct service *from)
+	    const struct service_spec *from)
 {
-	const struct container_spec *c = from->spec.task.container;
+	const struct container_spec *c = from->task.container;
 
-	p->exists = true;
+	for (uint32_t i = 0; c != NULL && i < c->mounts.count; i++)
+		*array_push(&p->mounts, p->a) = &c->mounts.v[i];
 	for (uint32_t i = 0; c != NULL && i < c->env.count; i++)
 		add_value(p, value_in(c->env.v[i]));
 	add_contents(p, s, control_secret_list_of(c, OBJECT_SECRET));
@@ -70,13 +72,28 @@ add_service(struct production *p, const struct state *s,
 
 /* A command line may have values that no environment has. */
 static void
-add_variables(struct production *p, const struct state *s, const char *stack)
+add_variables(struct production *p, const struct variables *v)
 {
-	const struct stack_entry *last = impact_last_entry(s, stack);
-	const struct variables *v = last != NULL ? last->variables : NULL;
-
 	for (uint32_t i = 0; v != NULL && i < v->all.count; i++)
 		add_value(p, v->all.v[i].value);
+}
+
+/* A key that production no longer uses may still be valid. */
+static void
+add_history(struct production *p, const struct state *s, const char *stack)
+{
+	const struct object_span all = state_all_named(s, OBJECT_ENTRY, stack);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct stack_entry *e = all.v[i];
+
+		add_variables(p, e->variables);
+		if (e->state == NULL)
+			continue;
+		add_variables(p, e->state->variables);
+		for (uint32_t k = 0; k < e->state->services.count; k++)
+			add_service(p, s, &e->state->services.v[k].spec);
+	}
 }
 
 /* source is NULL if it is unknown. */
@@ -93,9 +110,10 @@ production_of(const struct state *s, const char *source, const char *copy,
 		if (*stack == '\0' || str_eq(stack, copy) ||
 		    (source != NULL && !str_eq(stack, source)))
 			continue;
-		add_service(&p, s, x);
+		p.exists = true;
+		add_service(&p, s, &x->spec);
 		if (map_put(&stacks, stack, &stacks) == NULL)
-			add_variables(&p, s, stack);
+			add_history(&p, s, stack);
 	}
 	return p;
 }
@@ -171,6 +189,30 @@ shared_content(const struct production *p, const struct state *s,
 	return NULL;
 }
 
+/* The leader cannot read the files of a host, so an upload that takes the place
+ * of a bind mount may be the same file. */
+static const char *
+shared_file(const struct production *p, const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < p->mounts.count; i++) {
+		const struct mount *m = p->mounts.v[i];
+		bool is_same = false;
+
+		for (uint32_t k = 0; k < c->mounts.count; k++)
+			is_same |= !str_empty(m->source) &&
+				   !str_starts(m->source, "{{") &&
+				   str_eq(c->mounts.v[k].source, m->source);
+		for (uint32_t k = 0; k < c->secrets.count; k++)
+			is_same |=
+				m->type == MOUNT_BIND && m->read_only &&
+				c->secrets.v[k].file != NULL &&
+				str_eq(c->secrets.v[k].file->name, m->target);
+		if (is_same)
+			return arena_printf(p->a, "the mount %s", m->target);
+	}
+	return NULL;
+}
+
 /* Returns the first part of the service that has one of p's values, or NULL. */
 static const char *
 shared_part(const struct production *p, const struct state *s,
@@ -188,7 +230,7 @@ shared_part(const struct production *p, const struct state *s,
 	if (has_shared_word(p, &c->command) || has_shared_word(p, &c->args))
 		return arena_printf(p->a, "the command of %s", spec->name);
 	return shared_content(p, s, c, OBJECT_SECRET)
-		       ?: shared_content(p, s, c, OBJECT_CONFIG);
+		       ?: shared_content(p, s, c, OBJECT_CONFIG) ?: shared_file(p, c);
 }
 
 /* ---- stacks -------------------------------------------------------------- */

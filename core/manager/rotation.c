@@ -39,6 +39,24 @@ is_external(const struct content_owner *o, const struct service_spec *spec)
 	       !str_eq(stack, kvs_get(&spec->labels, STACK_LABEL));
 }
 
+/* With Docker, a secret is replaced by removing it, and creating another one.
+ * A secret of another stack may have that name by chance. */
+static const struct content_owner *
+owner_of(const struct state *s, const struct content_ref *r,
+	 const struct service_spec *spec)
+{
+	const struct content_owner *o =
+		state_get(s, OBJECT_SECRET, str_or(r->id, ""));
+
+	if (o != NULL)
+		return o;
+	o = state_named(s, OBJECT_SECRET, str_or(r->name, ""));
+	return o != NULL && (kvs_get(&o->spec.labels, STACK_LABEL) == NULL ||
+			     !is_external(o, spec))
+		       ? o
+		       : NULL;
+}
+
 struct strings
 rotation_keep(const struct state *s, struct service_spec *spec,
 	      const struct strings *accepted, struct arena *a)
@@ -48,12 +66,7 @@ rotation_keep(const struct state *s, struct service_spec *spec,
 
 	for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++) {
 		struct content_ref *r = &c->secrets.v[i];
-		/* With Docker, a secret is replaced by removing it, and
-		 * creating another one. */
-		const struct content_owner *o =
-			state_get(s, OBJECT_SECRET, str_or(r->id, ""))
-				?: state_named(s, OBJECT_SECRET,
-					       str_or(r->name, ""));
+		const struct content_owner *o = owner_of(s, r, spec);
 
 		if (o == NULL || str_eq(r->content, o->content) ||
 		    rotation_is_waived(accepted, o->spec.name) ||

@@ -370,6 +370,26 @@ T(a_preview_is_isolated_while_it_has_a_value_of_its_source)
 	OK(!is_isolated(&s, "app_db"));
 }
 
+T(earlier_values_and_files_of_the_host_count_too)
+{
+#define FILE_OF_HOST(stack)                                                    \
+	MEMBER(stack, "web", "",                                               \
+	       "\"Mounts\":[{\"Type\":\"bind\",\"Source\":\"/srv/.env\","      \
+	       "\"Target\":\"/.env\",\"ReadOnly\":true}],")
+	OPEN(s);
+
+	deploy_production(&s);
+	shop_do(&s, DEPLOY, APP(ENV("next-key"), ""));
+	shop_do(&s, PREVIEW, PR("", ENV("live-key"), ""));
+	OK(is_isolated(&s, "pr_db"));
+	shop_do(&s, PREVIEW, PR("", ENV("test-key"), ""));
+	shop_do(&s, DEPLOY, FILES("app", FILE_OF_HOST("app"), ""));
+	shop_do(&s, "POST /stacks/pr/deploy",
+		FILES("pr", FILE_OF_HOST("pr"), ""));
+	OK(is_isolated(&s, "pr_web"));
+#undef FILE_OF_HOST
+}
+
 T(no_other_request_escapes_the_isolation)
 {
 	OPEN(s);
