@@ -16,14 +16,8 @@ add_if_unfenced(struct assessment *w, const struct volume_object *o,
 
 	if (!takeover_may_leave_writer(&w->v, o, standby))
 		return;
-	for (uint32_t i = 0; i < o->claims.count; i++) {
-		const struct service *s =
-			claim_current(&w->v, o, &o->claims.v[i]);
-
-		w->is_binding |=
-			s != NULL &&
-			behavior_has(&s->spec.labels, BEHAVIOR_REFUSES_RISKS);
-	}
+	/* A volume inherits the level, and keeps it after a removal. */
+	w->is_binding |= behavior_has(&o->labels, BEHAVIOR_REFUSES_RISKS);
 	impact_add(w, IMPACT_REFUSED, name,
 		   "%s is down, so its tasks cannot be stopped: unless it is "
 		   "powered off, they may still accept writes to %s, and those "

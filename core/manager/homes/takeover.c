@@ -145,20 +145,36 @@ takeover_choose(struct homes_view *v, const struct standby_group *g,
 	return best;
 }
 
-/* A task that was orphaned or reaped has not been seen to stop, so a service
- * that should run counts even without a task. */
+/* Its service may have been stopped or removed without its node knowing. */
 static bool
-may_have_task(struct homes_view *v, const struct volume_object *o,
-	      const struct service *s)
+may_still_write(const struct task *t, const struct volume_object *o)
+{
+	if (task_state_ended(t->status.state) &&
+	    t->status.state != TASK_ORPHANED)
+		return false;
+	for (uint32_t i = 0; i < t->holds.count; i++)
+		if (str_eq(t->holds.v[i].name, o->name))
+			return true;
+	return false;
+}
+
+/* A task that was reaped has not been seen to stop, so a service that should
+ * run counts even without a task. */
+static bool
+may_have_writer(struct homes_view *v, const struct volume_object *o)
 {
 	const struct task_span all = state_tasks_of_node(v->state, o->node_id);
 
 	for (size_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i]->service_id, s->head.id) &&
-		    (all.v[i]->status.state == TASK_ORPHANED ||
-		     !task_state_ended(all.v[i]->status.state)))
+		if (may_still_write(all.v[i], o))
 			return true;
-	return s->stopped_at == 0;
+	for (uint32_t i = 0; i < o->claims.count; i++) {
+		const struct service *s = claim_current(v, o, &o->claims.v[i]);
+
+		if (s != NULL && s->stopped_at == 0)
+			return true;
+	}
+	return false;
 }
 
 /* The leader stops the tasks of a node that it can reach, and a node that has
@@ -169,17 +185,11 @@ takeover_may_leave_writer(struct homes_view *v, const struct volume_object *o,
 {
 	const struct node_object *home = homes_node(v, o->node_id);
 
-	if (home == NULL || !node_grace_is_silent(home) ||
-	    (standby != NULL &&
-	     standbys_look(v, &(struct volumes){ &o, 1 }, standby).is_armed))
-		return false;
-	for (uint32_t i = 0; i < o->claims.count; i++) {
-		const struct service *s = claim_current(v, o, &o->claims.v[i]);
-
-		if (s != NULL && may_have_task(v, o, s))
-			return true;
-	}
-	return false;
+	return home != NULL && node_grace_is_silent(home) &&
+	       (standby == NULL ||
+		!standbys_look(v, &(struct volumes){ &o, 1 }, standby)
+			 .is_armed) &&
+	       may_have_writer(v, o);
 }
 
 struct volume_move *

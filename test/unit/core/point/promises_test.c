@@ -523,6 +523,23 @@ T(a_promotion_is_refused_while_the_old_primary_may_run)
 	OK(!str_eq(home_of(&s)->id, old));
 }
 
+T(a_stop_or_removal_that_the_primary_has_missed_is_no_fence)
+{
+	static const char *const lines[] = { "POST /stacks/blog/stop",
+					     "DELETE /stacks/blog" };
+
+	for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+		owned(shop_close) struct shop s;
+
+		T_ROW(lines[i]);
+		open_blog(&s, LEVEL("true"));
+		lose_home(&s);
+		shop_do(&s, lines[i], NULL);
+		EQ(shop_ask(&s, PROMOTE, NULL), 409);
+		SAYS(&s, "--accept data:rows");
+	}
+}
+
 T(a_previous_primary_copy_has_the_same_refusal)
 {
 	owned(shop_close) struct shop s;
