@@ -253,6 +253,8 @@ def test_an_external_volume_that_no_host_has_is_named():
         p = Project("shop", {"compose.yml": text + "compose"}, c.hosts[0])
         wait_for("it is refused", lambda: "swarm volume create dtaa" in p.stack(
             "diff", "--resolve-image", "never", ok=False))
+        p.put("compose.yml", text + "stack\nx-protect: true")
+        check_in("swarm volume create dtaa", p.deploy("-d", ok=False))
         p.put("compose.yml", text + "stack")
         check_in("dtaa is declared as external", p.deploy("-d"))
 

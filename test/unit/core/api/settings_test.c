@@ -120,7 +120,10 @@ T(a_label_that_looks_like_a_setting_gets_a_warning)
 		spec = arena_printf(&w.arena,
 				    WEB_SPEC(",\"Labels\":{\"%s\":\"1\"}"),
 				    rows[i].key);
-		EQ(ask(&w, "POST", "/services/create", spec), 201);
+		if (rows[i].value != NULL && str_starts(rows[i].key, "swarm."))
+			EQ(ask(&w, "POST", "/services/create", spec), 409);
+		EQ(ask(&w, "POST", "/services/create?accept=value:web", spec),
+		   201);
 		EQ(strstr(answer(&w), "Warnings") != NULL,
 		   rows[i].value != NULL);
 		EQ(update(&w, "web", "", spec), 200);
@@ -129,7 +132,7 @@ T(a_label_that_looks_like_a_setting_gets_a_warning)
 	}
 }
 
-T(a_stack_warns_of_a_setting_on_its_container)
+T(a_stack_with_a_setting_on_its_container_is_refused)
 {
 	struct world w;
 
@@ -139,7 +142,7 @@ T(a_stack_warns_of_a_setting_on_its_container)
 	       "\"Labels\":{\"com.docker.stack.namespace\":\"a\"},"
 	       "\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"x\","
 	       "\"Labels\":{\"swarm.schedule\":\"@daily\"}}}}}]}"),
-	   200);
+	   409);
 	OK(strstr(answer(&w), "on the service (deploy.labels)") != NULL);
 	world_close(&w);
 }

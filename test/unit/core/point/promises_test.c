@@ -405,6 +405,26 @@ T(a_written_directory_of_a_protected_project_is_a_problem)
 	}
 }
 
+T(a_new_label_that_would_be_ignored_is_refused_once)
+{
+	static const char *const mistakes[] = { "\"swarm.pont\":\"@daily\"",
+						"\"swarm.node-grace\":\"1m\"" };
+
+	for (size_t i = 0; i < ARRAY_LEN(mistakes); i++) {
+		owned(shop_close) struct shop s;
+
+		T_ROW(mistakes[i]);
+		open_blog(&s, "\"alarm.point\":\"of another program\"");
+		EQ(shop_ask(&s, DEPLOY, blog_with(&s, mistakes[i], ROWS, 3)),
+		   409);
+		SAYS(&s, "--accept value:blog_db");
+		EQ(update_db(&s, "", spec_of(&s, mistakes[i], ROWS, 3)), 409);
+		shop_do(&s, DEPLOY "?accept=value:blog_db",
+			blog_with(&s, mistakes[i], ROWS, 3));
+		shop_do(&s, DEPLOY, blog_with(&s, mistakes[i], ROWS, 4));
+	}
+}
+
 /* ---- the point of a deployment ------------------------------------------- */
 
 T(a_deployment_without_its_point_is_refused_until_it_is_accepted)
