@@ -180,35 +180,53 @@ egress_admission_rule_count(size_t maps)
 
 /* ---- the cluster's hosts --------------------------------------------- */
 
-/* Each network has a FACT_SENDER for each of its other nodes. */
+static void
+add_host(struct egress *g, const struct ip *ip)
+{
+	if (!ip_is_v4(ip))
+		return;
+	for (size_t i = 0; i < g->host_count; i++)
+		if (g->hosts[i] == htonl(ip_v4(ip)))
+			return;
+	if (!ip_is_public(ip))
+		return;
+	g->hosts = mem_grow(g->hosts, g->host_count, &g->host_cap,
+			    sizeof(*g->hosts));
+	g->hosts[g->host_count++] = htonl(ip_v4(ip));
+}
+
+static uint64_t
+hash_hosts(const struct egress *g)
+{
+	uint64_t sum = 0; /* independent of their order */
+
+	for (size_t i = 0; i < g->host_count; i++)
+		sum += hash_add(HASH_BEGIN, &g->hosts[i], sizeof(g->hosts[i]));
+	return sum;
+}
+
+/* Each network has a FACT_SENDER for each of its other nodes. Most changes of
+ * the facts concern only tasks. */
 int
 egress_hosts(struct egress *g, const struct fact *facts, size_t count,
 	     struct err *e)
 {
-	uint32_t *hosts = NULL;
-	size_t used = 0, cap = 0;
-	bool is_same;
+	const uint64_t before = hash_hosts(g);
+	uint64_t senders = HASH_BEGIN;
+	size_t end = 0;
 
-	for (size_t i = 0; i < count && facts[i].key.kind <= FACT_SENDER; i++) {
-		const struct ip *ip = &facts[i].key.ip;
-		size_t k = 0;
-
-		if (facts[i].key.kind != FACT_SENDER || !ip_is_v4(ip))
-			continue;
-		while (k < used && hosts[k] != htonl(ip_v4(ip)))
-			k++;
-		if (k < used || !ip_is_public(ip))
-			continue;
-		hosts = mem_grow(hosts, used, &cap, sizeof(*hosts));
-		hosts[used++] = htonl(ip_v4(ip));
-	}
-	is_same = used == g->host_count &&
-		  (used == 0 ||
-		   memcmp(hosts, g->hosts, used * sizeof(*hosts)) == 0);
-	mem_free(g->hosts);
-	g->hosts = hosts;
-	g->host_count = used;
-	if (is_same || !egress_needs_admission(g->ports, g->port_count))
+	for (; end < count && facts[end].key.kind <= FACT_SENDER; end++)
+		senders = hash_add(senders, &facts[end].key.ip,
+				   sizeof(facts[end].key.ip));
+	if (senders == g->senders_hash)
+		return 0;
+	g->senders_hash = senders;
+	g->host_count = 0;
+	for (size_t i = 0; i < end; i++)
+		if (facts[i].key.kind == FACT_SENDER)
+			add_host(g, &facts[i].key.ip);
+	if (hash_hosts(g) == before ||
+	    !egress_needs_admission(g->ports, g->port_count))
 		return 0;
 	return egress_write_table(g, g->ports, g->port_count, e);
 }

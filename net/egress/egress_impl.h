@@ -44,7 +44,8 @@ struct egress {
 	struct arena callers; /* of ports */
 	uint32_t *
 		hosts; /* public addresses of other nodes; network byte order */
-	size_t host_count;
+	size_t host_count, host_cap;
+	uint64_t senders_hash;	 /* of the facts that hosts is from */
 	bool cannot_copy;	 /* the kernel has refused that rule */
 	struct err filter_error; /* empty after a success */
 	bool knows_ports; /* egress_ports() was called, so ports is complete */
