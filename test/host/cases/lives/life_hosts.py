@@ -13,6 +13,7 @@ import backups
 import routes
 from cluster import DiskCluster, DiskHost, run
 from node import REPO, SWARM, Gone, check_exit, wait_for
+from remedies import COMMAND
 from rollouts import write
 from team import Team, TeamHost
 
@@ -192,6 +193,6 @@ class Hosts(Team, DiskCluster):
 
 def remedy(problem):
     """Returns the first command of a remedy that changes something but replaces no data."""
-    lines = re.findall(r'"swarm ([^"]+)"', problem["Remedy"])
+    lines = [line.removeprefix("swarm ") for line in COMMAND.findall(problem["Remedy"])]
     return next((line for line in lines if re.match(
         r"problems --acknowledge|volume (rm|move|backup) |stack gather|backup create", line)), None)
