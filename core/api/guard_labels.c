@@ -62,12 +62,12 @@ check_label(const struct service_spec *spec, const struct kv *label,
 			"%.80s on %s",
 			label->key, meant, places[g->place]);
 	if (str_eq(label->key, LABEL_SOCKET) && place == g->place &&
-	    !str_eq(value, SOCKET_READ) && !str_eq(value, SOCKET_OWN) &&
-	    !str_eq(value, SOCKET_DOCKER))
+	    !str_eq(value, SOCKET_READ) && !str_eq(value, SOCKET_LOGS) &&
+	    !str_eq(value, SOCKET_OWN) && !str_eq(value, SOCKET_DOCKER))
 		return err_set(e, -EINVAL,
 			       "the label " LABEL_SOCKET
 			       " would not restrict access with this value: "
-			       "use " SOCKET_READ
+			       "use " SOCKET_READ " or " SOCKET_LOGS
 			       ", or for full access " SOCKET_OWN
 			       " or " SOCKET_DOCKER);
 	return 0;

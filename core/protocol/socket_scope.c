@@ -54,6 +54,8 @@ socket_rights_of(const struct container_spec *c, const struct mount *m,
 
 	if (str_eq(label, SOCKET_READ))
 		return SOCKET_READS;
+	if (str_eq(label, SOCKET_LOGS))
+		return SOCKET_READS_LOGS;
 	return str_eq(label, SOCKET_OWN) || is_writer || !m->read_only ||
 			       has_socket_mount(c, false)
 		       ? SOCKET_WRITES

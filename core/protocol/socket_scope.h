@@ -20,6 +20,7 @@
 #define SOCKET_OWN "swarm"
 #define SOCKET_DOCKER "docker"
 #define SOCKET_READ "read" /* swarm's, with the role USER_READER */
+#define SOCKET_LOGS "logs" /* the same, and it reads logs */
 
 enum socket_rights {
 	SOCKET_READS,	   /* status and labels, with the role USER_READER */

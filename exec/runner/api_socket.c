@@ -64,7 +64,7 @@ api_socket_wanted(const struct mount *m, const struct order *o, const char *run)
 	if (m->type != MOUNT_BIND || !path_is_docker_socket(m->source) ||
 	    str_eq(label, SOCKET_DOCKER))
 		return false;
-	if (str_eq(label, SOCKET_READ))
+	if (str_eq(label, SOCKET_READ) || str_eq(label, SOCKET_LOGS))
 		return true;
 	gets_own = str_eq(label, SOCKET_OWN) || is_missing_docker(m, run);
 	return (!str_empty(o->names.service_name) &&

@@ -87,13 +87,16 @@ give_own_socket(struct stack *s, struct arena *a)
 {
 	for (uint32_t i = 0; i < s->services.count; i++) {
 		struct container_spec *c = s->services.v[i].spec.task.container;
+		const char *rights = socket_is_mounted_read_only(c)
+					     ? SOCKET_LOGS
+					     : SOCKET_OWN;
 
 		for (uint32_t k = 0; k < c->mounts.count; k++)
 			if (path_is_docker_socket(
 				    str_or(c->mounts.v[k].source, "")) &&
 			    kvs_get(&c->labels, LABEL_SOCKET) == NULL)
 				c->labels = kvs_with(&c->labels, a,
-						     LABEL_SOCKET, SOCKET_OWN);
+						     LABEL_SOCKET, rights);
 	}
 }
 

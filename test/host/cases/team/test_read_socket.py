@@ -104,6 +104,7 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
                  "ro": ("/var/run/docker.sock:/m:ro", {}, "/m", 403),
                  "ro-file": (f"{run}/swarm.sock:/m:ro", {}, "/m", 403),
                  "ro-folder": (f"{run}:/m:ro", {}, "/m/swarm.sock", 403),
+                 "logs": ("/run/docker.sock:/m", {"swarm.socket": "logs"}, "/m", 403),
                  "ro-meant": ("/run/docker.sock:/m:ro", full, "/m", 200),
                  "beside": (f"/run/docker.sock:/s:ro {m.dir}:/m:ro", {}, "/m/run/swarm.sock", 403)}
         c.deploy({"services": {name: service(volumes=x[0].split(), labels=x[1]) for name, x in cases.items()}})
@@ -111,7 +112,8 @@ def test_the_socket_is_full_access_only_where_that_is_meant():
             check(status_at(m, "shop_" + name, path, "/swarm") == status, name)
             check(status_at(m, "shop_" + name, path, "/services") == 200, name)
         logs = f"/containers/{m.live('shop_root')[0]['Status']['ContainerStatus']['ContainerID']}/logs?stdout=1"
-        for name, request, status in (("ro", logs, 200), ("ro-file", "/services/shop_root/logs?stdout=1", 200),
+        for name, request, status in (("ro", logs, 200), ("logs", logs, 200),
+                                      ("ro-file", "/services/shop_root/logs?stdout=1", 200),
                                       ("file", logs, 403), ("ro", "/swarm/unlockkey", 403),
                                       ("ro", "/secrets", 403), ("ro", "/configs", 403)):
             check(status_at(m, "shop_" + name, "/m", request) == status, f"{name}: {request}")

@@ -177,6 +177,7 @@ T(the_mount_and_the_label_decide_what_a_socket_may_do)
 		{ NULL, true, true, SOCKET_WRITES },
 		{ NULL, false, false, SOCKET_WRITES },
 		{ SOCKET_OWN, true, false, SOCKET_WRITES },
+		{ SOCKET_LOGS, false, true, SOCKET_READS_LOGS },
 		{ SOCKET_READ, false, false, SOCKET_READS },
 		{ SOCKET_READ, true, true, SOCKET_READS },
 	};
