@@ -28,7 +28,7 @@ environment_for(const char *provider, struct arena *a)
 	static const struct dns_api other = { .at_once = 1 };
 	const struct dns_api *api = dns_api_named(provider) ?: &other;
 	const char *all[] = {
-		"SWARM_TTL=" TEXT_OF(DNS_TTL_S),
+		arena_printf(a, "SWARM_TTL=%d", DNS_TTL_S),
 		arena_printf(a, "SWARM_AT_ONCE=%u", api->at_once),
 		arena_printf(a, "SWARM_APEX=%s", str_or(api->apex, "")),
 		arena_printf(a, "SWARM_ASTERISK=%s", str_or(api->asterisk, "")),

@@ -187,8 +187,7 @@ T(an_alert_does_not_quote_a_program)
 		"web.1 failed: non-zero exit (1): unhealthy: s3cr3t",
 		"web.1 is not healthy yet: s3cr3t",
 		"the hook failed: non-zero exit (1): s3cr3t",
-		"its backup failed: its task was stopped" OUTPUT_FOLLOWS
-		"s3cr3t",
+		("its backup was stopped" OUTPUT_FOLLOWS "s3cr3t"),
 		"web.1 failed: exec: \"s3cr3t\": not found",
 	};
 	owned(arena_fini) struct arena a = { 0 };
