@@ -207,7 +207,7 @@ exposure_unconfirmed(const struct control *c, const struct service *from,
 	struct strings entries = { 0 };
 
 	access_add_ports(&entries, name, &all, a);
-	for (uint32_t i = 0; i < entries.count; i++) {
+	for (uint32_t i = 0; i < all.count; i++) {
 		const bool is_new =
 			!is_listed(&was->entries, name, all.v[i].first);
 
