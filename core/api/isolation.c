@@ -230,7 +230,8 @@ shared_part(const struct production *p, const struct state *s,
 	if (has_shared_word(p, &c->command) || has_shared_word(p, &c->args))
 		return arena_printf(p->a, "the command of %s", spec->name);
 	return shared_content(p, s, c, OBJECT_SECRET)
-		       ?: shared_content(p, s, c, OBJECT_CONFIG) ?: shared_file(p, c);
+		       ?: shared_content(p, s, c, OBJECT_CONFIG)
+				  ?: shared_file(p, c);
 }
 
 /* ---- stacks -------------------------------------------------------------- */

@@ -68,6 +68,9 @@ struct compose_input {
 					struct arena *a);
 	/* Variables that keep their deployed values if they are not set. */
 	struct strings kept_names;
+	/* So do all whose source is absent. A one-off task works on the stack's
+	 * data, so it needs the stack's keys. */
+	bool keeps_absent;
 	/* Returns the variables that a stack keeps, in a, or NULL. May be NULL.
 	 */
 	const struct variables *(*variables)(void *ctx, const char *stack,

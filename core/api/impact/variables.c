@@ -353,8 +353,9 @@ impact_on_removed_secrets(struct assessment *w, const void *before,
 	const struct ref_list all = control_secret_list_of(
 		to != NULL ? to->spec.task.container : NULL, OBJECT_SECRET);
 
-	if (q->op != OP_STACK_ROLLBACK && q->op != OP_STACK_RESTORE &&
-	    !params_roll_back(&q->params))
+	if (to == NULL ||
+	    (q->op != OP_STACK_ROLLBACK && q->op != OP_STACK_RESTORE &&
+	     !params_roll_back(&q->params)))
 		return;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct content_ref *r = &all.v[i];

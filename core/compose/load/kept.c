@@ -73,6 +73,8 @@ kept_value(struct kept *k, const char *asked, const char *value,
 	};
 
 	if (had_value && ((!k->has_dotenv && !had->is_from_shell) ||
+			  (k->in->keeps_absent &&
+			   (had->is_from_shell || own.is_source_missing)) ||
 			  strings_has(&k->in->kept_names, name))) {
 		if (note(k, name, *had))
 			name_list_add(&k->taken, k->a, name);

@@ -237,6 +237,7 @@ run(struct up *u, struct arena *a)
 	u->edit_service = edit_service;
 	up_select(u);
 	v->options.only = v->named; /* also if there is no other service */
+	v->options.keeps_absent = true;
 	if (env_read(flag_list(v->p, "env-from-file"), flag_list(v->p, "env"),
 		     a, &env, &v->e) < 0 ||
 	    stack_read(v->cli, &v->options, a, &f, &v->e) < 0 ||

@@ -408,6 +408,7 @@ fill_input(const struct stack_options *o, struct arena *a,
 	in->env_file_count = o->env_files.count;
 	in->profiles = choose_profiles(o, a);
 	in->kept_names = o->kept_variables;
+	in->keeps_absent = o->keeps_absent;
 	in->project_folder = o->folder;
 	in->knows_profiles = o->knows_profiles;
 	in->named = o->named;

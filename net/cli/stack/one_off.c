@@ -138,6 +138,7 @@ read_files(const struct asking *q, struct arena *a, struct stack_files *ret,
 		&(struct parsed){ .command = command_find("stack deploy") });
 	strings_add(&o->profiles, a, "*");
 	strings_add(&o->only, a, q->service);
+	o->keeps_absent = true;
 	if (!str_empty(q->archive)) {
 		o->archive = q->archive;
 		o->name = q->stack;
@@ -244,57 +245,6 @@ add_missing_networks(struct cli *cli, const struct stack *all,
 	}
 }
 
-/* A service that is not deployed may use any value. */
-static bool
-may_use(const struct service_spec *deployed, const char *value)
-{
-	owned(buf_fini) struct buf packed = { .secret = true };
-
-	if (deployed == NULL)
-		return true;
-	model_pack(&task_spec_type, &deployed->task, &packed);
-	return memmem(packed.p, packed.len, value, strlen(value)) != NULL;
-}
-
-static bool
-is_accepted(const struct cli *cli, const char *name, struct arena *a)
-{
-	const struct strings *all = flag_list(cli->accepting, "accept");
-
-	return strings_has(all, "value") ||
-	       strings_has(all, arena_printf(a, "value:%s", name));
-}
-
-/* The command works on the stack's data, so it needs the stack's keys. Its
- * request has no variables, which the leader checks for a deployment. */
-static int
-check_values(const struct asking *q, const char *service, struct arena *a,
-	     struct err *e)
-{
-	const struct compose_input *in = &q->from->files->in;
-	const struct variables *now = &in->project->variables, *stored = NULL;
-
-	for (uint32_t i = 0; i < now->all.count; i++) {
-		const struct variable *x = &now->all.v[i], *was;
-
-		if (!x->is_dropped && !x->is_unset)
-			continue;
-		stored = stored ?: in->variables(in->ctx, q->stack, a);
-		was = variables_find(stored, x->file, x->name);
-		if (variables_lose_source(was, x) &&
-		    may_use(deployed_service(&in->project->deployed, service),
-			    was->value) &&
-		    !is_accepted(q->cli, x->name, a))
-			return err_set(
-				e, -EPERM,
-				"variable %s is not set, so the command would "
-				"not get its deployed value: add "
-				"--keep-variable %s, or --accept value:%s",
-				x->name, x->name, x->name);
-	}
-	return 0;
-}
-
 /* Runs the service as its files describe it now, deployed or not. */
 static int
 ask_for_files(struct asking *q, struct err *e)
@@ -308,7 +258,6 @@ ask_for_files(struct asking *q, struct err *e)
 
 	add_missing_networks(q->cli, all, &task, &needs);
 	r = release_check(q->cli, &task_spec_type, &task, e)
-		    ?: check_values(q, s->spec.name, &a, e)
 		    ?: send_files(q, needs, e);
 	if (r < 0)
 		return r;

@@ -44,6 +44,7 @@ struct stack_options {
 	const char *folder;  /* of the project; NULL: that of its first file */
 	const char *archive; /* has the files instead; "-" is standard input */
 	struct strings files, env_files, profiles, kept_variables;
+	bool keeps_absent;    /* see struct compose_input */
 	struct strings named; /* services whose profiles are enabled */
 	bool routes_from_labels;
 	bool skips_interpolation;

@@ -24,9 +24,8 @@ def test_a_removed_stack_keeps_its_values_for_its_data():
         check("five" not in str(ci.ask("GET", "/stacks/shop/history?variables=true").body),
               "a deployer reads the values of a removed stack")
         check_in("--keep-variable SIGN", a.run("compose up -d", 1))
-        run = "compose run --rm -T %s db sh -c 'echo $SIGN $(cat /run/secrets/file)'"
-        check_in("--keep-variable SIGN", a.run(run % "", 1))
-        check_in("five four", a.run(run % "--keep-variable SIGN"))
+        check_in("five four", a.run(
+            "compose run --rm -T db sh -c 'echo $SIGN $(cat /run/secrets/file)'"))
         for _ in range(2):
             a.run("compose up -d --keep-variable SIGN")
             check_in("one two three four five", a.run(
