@@ -46,10 +46,40 @@ scheduled_bytes(struct control *c)
 	return sum;
 }
 
+/* The cluster adds these series by default, and the target has nothing of them
+ * yet. */
+static bool
+is_pending(const struct state *state, const struct backup_series *s)
+{
+	const struct volume_object *o =
+		state_get(state, OBJECT_VOLUME, str_or(s->of.volume_id, ""));
+
+	if (s->good_at != 0 || s->of.kind == BACKUP_OF_STATE)
+		return false;
+	return s->of.kind == BACKUP_OF_IMAGE ||
+	       (o != NULL && s->scheduled_at != 0 &&
+		backup_policy_of(state_cluster(state), o).schedule == NULL);
+}
+
+static void
+put_series(struct control *c, const char *key, bool pending)
+{
+	const char *comma = "";
+
+	buf_printf(&c->ret->body, ",\"%s\":[", key);
+	state_each (struct backup_series, s, c->env->state, OBJECT_SERIES) {
+		if (is_pending(c->env->state, s) != pending)
+			continue;
+		buf_puts(&c->ret->body, comma);
+		model_json_write(&backup_series_type, s, &c->ret->body);
+		comma = ",";
+	}
+	buf_putc(&c->ret->body, ']');
+}
+
 void
 control_target_inspect(struct control *c)
 {
-	struct object_span all = state_all(c->env->state, OBJECT_SERIES);
 	const struct backup_target *t = control_backup_target(c);
 	struct buf *out = &c->ret->body;
 	struct backup_target shown;
@@ -60,13 +90,11 @@ control_target_inspect(struct control *c)
 	shown.credentials = NULL;
 	buf_puts(out, "{\"Target\":");
 	model_json_write(&backup_target_type, &shown, out);
-	buf_printf(out, ",\"VolumeSize\":%llu,\"Series\":[",
+	buf_printf(out, ",\"VolumeSize\":%llu",
 		   (unsigned long long)scheduled_bytes(c));
-	for (size_t i = 0; i < all.count; i++) {
-		buf_puts(out, i > 0 ? "," : "");
-		model_json_write(&backup_series_type, all.v[i], out);
-	}
-	control_reply_text(c, "]}\n");
+	put_series(c, "Series", false);
+	put_series(c, "Pending", true);
+	control_reply_text(c, "}\n");
 }
 
 /* Such a job would record its result for the wrong target. */

@@ -48,6 +48,18 @@ backup_set_target(struct cli *cli, const struct backup_target *t,
 	return backup_post(cli, "/backups/target", buf_cstr(&body), ret_run, e);
 }
 
+/* Returns a new array with the stored and the pending series of a target. */
+static json_t *
+all_series(const json_t *it)
+{
+	json_t *all = json_array();
+
+	/* These fail only if a list is absent. */
+	(void)json_array_extend(all, json_object_get(it, "Series"));
+	(void)json_array_extend(all, json_object_get(it, "Pending"));
+	return all;
+}
+
 /* Returns 0 if this host does not have the image. */
 static int64_t
 image_bytes(struct cli *cli, const char *name)
@@ -68,7 +80,7 @@ image_bytes(struct cli *cli, const char *name)
 static void
 put_extent(struct cli *cli)
 {
-	json_auto_t *it = NULL;
+	json_auto_t *it = NULL, *all = NULL;
 	size_t volumes = 0, images = 0, i;
 	int64_t bytes;
 	struct err ignored;
@@ -77,7 +89,8 @@ put_extent(struct cli *cli)
 	if (cli_get(cli, "/backups/target", &it, &ignored) < 0)
 		return;
 	bytes = tree_i64(it, "VolumeSize");
-	json_array_foreach(tree_get(it, "Series"), i, s)
+	all = all_series(it);
+	json_array_foreach(all, i, s)
 	{
 		const char *kind = tree_str(s, "Of.Kind");
 
@@ -168,6 +181,7 @@ put_series(struct cli *cli, const json_t *all)
 static int
 put_target(struct cli *cli, const json_t *it)
 {
+	json_auto_t *all = all_series(it);
 	const char *use = "old backups are deleted";
 
 	if (tree_bool(it, "Target.NoPrune"))
@@ -178,7 +192,7 @@ put_target(struct cli *cli, const json_t *it)
 		arena_printf(&cli->arena, "Target: %s (%s)\nSecret: %s\n\n",
 			     tree_str(it, "Target.Repository"), use,
 			     str_or(tree_str(it, "Target.Secret"), "none")));
-	put_series(cli, tree_get(it, "Series"));
+	put_series(cli, all);
 	return CLI_OK;
 }
 

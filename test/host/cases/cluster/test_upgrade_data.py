@@ -119,7 +119,7 @@ def test_a_rollback_works_until_the_upgrade_is_finished():
             c.wait_running(program)
             wait_end(m)
             is_protected(c, str(step))
-        m.swarm("upgrade", "finish")
+        m.swarm("upgrade", "finish", "--accept-changes")
         is_protected(c, "finished")
         check(tasks(m) == running, "tasks were replaced")
         keeps_the_unnamed_volume(c)

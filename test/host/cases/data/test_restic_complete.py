@@ -63,8 +63,8 @@ def publish_all(c, hub):
 
 
 def unsaved(m):
-    return [s["Of"]["Name"] for s in m.ask("GET", "/backups/target").json()["Series"]
-            if "GoodAt" not in s]
+    target = m.ask("GET", "/backups/target").json()
+    return [s for s in target["Series"] + target["Pending"] if "GoodAt" not in s]
 
 
 @long
@@ -151,8 +151,8 @@ def test_each_volume_in_use_is_saved_and_other_storage_is_a_problem():
         m.swarm("exec", "box", "sh", "-c", "echo row >/anonymous/rows")
         log(m, "agent", "start")
         wait_for("three volumes have a schedule", lambda: 3 == sum(
-            s["Of"]["Kind"] == "volume" and "ScheduledAt" in s
-            for s in m.ask("GET", "/backups/target").json()["Series"]))
+            row.startswith("volume-")
+            for row in m.swarm("backup", "target", "show").splitlines()))
         m.swarm("backup", "create")
         anonymous, *others = sorted((os.path.basename(path) for path in glob.glob(
             target + "/volume-*")), key=len, reverse=True)
