@@ -14,6 +14,7 @@
  */
 #include <errno.h>
 #include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter_ipv4.h>
 #include <linux/netlink.h>
 #include <stdio.h>
@@ -27,12 +28,14 @@
 
 #define TABLE "swarm_forwarding"
 #define CHAIN "forward"
+#define FROM_OURS "from_ours"
 #define OURS "2"
-#define BRIDGE_RULES 2 /* that accept packets to the daemons' bridges */
+#define FIXED_RULES 5 /* that name no device of the host */
 
 struct devices {
 	const struct link **v;
-	size_t count;
+	size_t count; /* of those that forward because of us; they come first */
+	size_t total;
 };
 
 static bool
@@ -67,17 +70,28 @@ is_bridge_port(const struct link *l, const struct egress_links *links)
 	return false;
 }
 
-/* Returns whether the device would not forward packets without us. A bridge's
- * ports receive no packets themselves. */
+/* Returns whether the device would not forward packets without us. */
 static bool
-needs_us(const struct link *l, const struct egress_links *links)
+needs_us(const struct link *l)
 {
 	char path[NL_PATH_MAX];
 
-	if (l->loopback || is_daemons_bridge(l) || is_bridge_port(l, links))
-		return false;
 	path_of(l, path);
 	return sysctl_is(path, OURS) || sysctl_is(path, "0");
+}
+
+/* A bridge's ports receive no packets themselves. */
+static void
+add_device(struct devices *d, const struct link *l,
+	   const struct egress_links *links)
+{
+	if (l->loopback || is_daemons_bridge(l) || is_bridge_port(l, links))
+		return;
+	d->v[d->total++] = l;
+	if (!needs_us(l))
+		return;
+	d->v[d->total - 1] = d->v[d->count];
+	d->v[d->count++] = l;
 }
 
 static int
@@ -109,6 +123,35 @@ put_device(struct nft *n, const struct link *l)
 	}
 	nft_rule(n, CHAIN);
 	nft_in_link(n, l->name);
+	nft_jump(n, FROM_OURS);
+	nft_rule_end(n);
+}
+
+/*
+ * If Docker or a VPN starts while no daemon runs, the table stays. So replies
+ * and translated packets may go to devices that are newer than the table. Such
+ * a device opens no connection unless somebody has turned forwarding on.
+ */
+static void
+put_from_ours(struct nft *n, const struct devices *d)
+{
+	nft_chain(n, FROM_OURS, NULL);
+	for (size_t i = 0; i < d->total; i++) {
+		nft_rule(n, FROM_OURS);
+		nft_out_link(n, d->v[i]->name);
+		nft_drop(n);
+		nft_rule_end(n);
+	}
+	nft_rule(n, FROM_OURS);
+	nft_conntrack_state(n, NF_CT_STATE_BIT(IP_CT_ESTABLISHED) |
+				       NF_CT_STATE_BIT(IP_CT_RELATED));
+	nft_accept(n);
+	nft_rule_end(n);
+	nft_rule(n, FROM_OURS);
+	nft_conntrack_status(n, IPS_DST_NAT);
+	nft_accept(n);
+	nft_rule_end(n);
+	nft_rule(n, FROM_OURS);
 	nft_drop(n);
 	nft_rule_end(n);
 }
@@ -117,6 +160,7 @@ static void
 put_table(struct nft *n, const struct devices *d)
 {
 	nft_table_renew(n);
+	put_from_ours(n, d);
 	nft_chain(n, CHAIN,
 		  &(struct nft_hook){ "filter", NF_INET_FORWARD,
 				      NF_IP_PRI_FILTER });
@@ -132,20 +176,21 @@ put_table(struct nft *n, const struct devices *d)
 		put_device(n, d->v[i]);
 }
 
-/* Removes the table if there are no devices. */
+/* Removes the table if no device forwards because of us. */
 static int
 keep_table(struct egress *g, const struct devices *d, struct err *e)
 {
 	owned(nl_closep) struct nl *nf = NULL;
 	owned(nft_freep) struct nft *n = NULL;
-	unsigned rules = 0, wanted = d->count > 0 ? BRIDGE_RULES : 0;
+	unsigned rules = 0,
+		 wanted = d->count > 0 ? FIXED_RULES + (unsigned)d->total : 0;
 	uint64_t hash = HASH_BEGIN;
 	int code = nl_open(NETLINK_NETFILTER, &nf, e);
 
-	for (size_t i = 0; i < d->count; i++) {
+	for (size_t i = 0; i < d->count; i++)
 		wanted += d->v[i]->kind == LINK_BRIDGE ? 2 : 1;
+	for (size_t i = 0; i < d->total; i++)
 		hash = hash_add(hash, d->v[i]->name, strlen(d->v[i]->name) + 1);
-	}
 	code = code ?: nft_count_rules(nf, TABLE, &rules, e);
 	if (code < 0 ||
 	    (rules == wanted && (wanted == 0 || hash == g->forwarding_hash)))
@@ -171,8 +216,7 @@ egress_keep_forwarding(struct egress *g, const struct egress_links *links,
 	int code;
 
 	for (size_t i = 0; !host_routes && i < links->count; i++)
-		if (needs_us(&links->v[i], links))
-			d.v[d.count++] = &links->v[i];
+		add_device(&d, &links->v[i], links);
 	if (has_daemons_bridge(links))
 		code = keep_table(g, &d, e) ?: set_all(&d, OURS, e);
 	else

@@ -128,6 +128,25 @@ T(the_host_routes_while_ip_forward_is_set)
 	end();
 }
 
+/* No repair runs here, as if the daemon were stopped. */
+T(a_new_device_is_answered_once_ip_forward_is_set)
+{
+	begin();
+	private = add_machine("docker0", 0, 0xc0a80902);
+	route_by_host(&private, 0xc0a80901);
+	route_by_host(&w.internet, 0xc6336401);
+	serve(&private, SOCK_STREAM, 80, "db");
+	serve(&w.internet, SOCK_STREAM, 80, "net");
+	EQ_STR(call_for(&private, SOCK_STREAM, INTERNET, 80, SILENCE_MS),
+	       "silence");
+	set("net/ipv4/ip_forward", "1");
+	EQ_STR(call(&private, SOCK_STREAM, INTERNET, 80), "net " PRIVATE);
+	EQ_STR(call_for(&w.internet, SOCK_STREAM, PRIVATE, 80, SILENCE_MS),
+	       "silence");
+	end_place(&private);
+	end();
+}
+
 T(devices_that_the_administrator_has_set_keep_routing)
 {
 	struct err e;
