@@ -43,8 +43,7 @@ find_data_diverged(const struct search *s, const void *object,
 		if (!c->is_rival || c->expired)
 			continue;
 		host = problem_host_name(s, c->node_id);
-		which = arena_printf(s->a, "%s --on %s --epoch %llu",
-				     shell_word_show(s->a, o->name), host,
+		which = arena_printf(s->a, "--on %s --epoch %llu", host,
 				     (unsigned long long)c->epoch);
 		ret->since = c->left_at;
 		ret->cause = arena_printf(
@@ -54,10 +53,10 @@ find_data_diverged(const struct search *s, const void *object,
 			host);
 		ret->remedy = arena_printf(
 			s->a,
-			"to switch to that copy: swarm volume promote %s; to "
-			"delete it: swarm volume rm --former %s",
-			shell_word_show(s->a, which),
-			shell_word_show(s->a, which));
+			"to switch to that copy: swarm volume promote %s %s; "
+			"to delete it: swarm volume rm --former %s %s",
+			shell_word_show(s->a, o->name), which,
+			shell_word_show(s->a, o->name), which);
 		return true;
 	}
 	return false;
