@@ -185,6 +185,9 @@ set_up(struct nl *host, const char *name, struct err *e)
 
 	snprintf(path, sizeof(path), "net/ipv6/conf/%s/disable_ipv6", name);
 	(void)sysctl_set(path, "1", e); /* a kernel may have no IPv6 */
+	/* The first check cannot wait until net/egress notices the device. */
+	snprintf(path, sizeof(path), "net/ipv4/conf/%s/forwarding", name);
+	(void)sysctl_set(path, "1", e); /* or the check reports it */
 	if (link >= 0)
 		r = link_up(host, link, e);
 	if (r >= 0)
