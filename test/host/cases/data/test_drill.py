@@ -20,7 +20,10 @@ def backed_up(c, labels=None):
 
 
 def is_tidy(s):
-    s.has_only("shop_files", "shop_rows")
+    """A volume with a schedule keeps the copy of its last backup."""
+    series = s.m.ask("GET", "/backups/target").json()["Series"]
+    names = "shop_files", "shop_rows"
+    s.has_only(*names, *("~still." + x["Of"]["VolumeID"] for x in series if x["Of"]["Name"] in names))
     for command in (["stack", "ls"], ["network", "ls"], ["volume", "ls", "--all"]):
         check("drill" not in s.m.swarm(*command), s.m.swarm(*command))
 
