@@ -3,14 +3,17 @@
 
 #include "core/access/access_impl.h"
 #include "core/api/impact/exposure.h"
+#include "core/api/rights/rights_impl.h"
 #include "core/base/name_list.h"
 #include "core/base/str.h"
 #include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/model/compose_names.h"
 #include "core/model/impact.h"
+#include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/status.h"
 
 static const struct port_config proxy_ports[] = {
 	{ .published_port = PROXY_HTTP_PORT },
@@ -133,10 +136,17 @@ list_ranges(struct listing *l, const struct port_ranges *all, const char *owner)
 			   owner);
 }
 
+static const char *
+short_name(const char *name, const char *stack, struct arena *a)
+{
+	const char *prefix = arena_printf(a, "%s_", stack);
+
+	return name + (str_starts(name, prefix) ? strlen(prefix) : 0);
+}
+
 static void
 list_service(struct listing *l, const struct service *s, const char *stack)
 {
-	const char *prefix = arena_printf(l->a, "%s_", stack);
 	const char *name = s->spec.name;
 	struct port_ranges plain = { 0 }, bypassing = { 0 };
 
@@ -151,10 +161,43 @@ list_service(struct listing *l, const struct service *s, const char *stack)
 		else if (is_reachable(l, s, p))
 			port_ranges_add(&plain, p, l->a);
 	}
-	name += str_starts(name, prefix) ? strlen(prefix) : 0;
+	name = short_name(name, stack, l->a);
 	list_ranges(l, &plain, name);
 	list_ranges(l, &bypassing,
 		    arena_printf(l->a, "%s, by --firewall-bypass", name));
+}
+
+/* Its ports are only open on its own host. */
+static void
+list_one_off(struct listing *l, const struct task *t, const char *stack)
+{
+	const struct node_object *n =
+		state_get(l->state, OBJECT_NODE, str_or(t->node_id, ""));
+	struct port_ranges open = { 0 };
+
+	if (n == NULL || !exposure_is_public(n) ||
+	    task_state_ended(t->status.state))
+		return;
+	for (uint32_t i = 0; i < t->status.ports.ports.count; i++) {
+		const struct port_config *p = &t->status.ports.ports.v[i];
+
+		if (port_is_open_to_all(p) && !is_closed_on(l->m, n, p))
+			port_ranges_add(&open, p, l->a);
+	}
+	list_ranges(l, &open,
+		    arena_printf(l->a, "a one-off task of %s",
+				 short_name(t->service_name, stack, l->a)));
+}
+
+static void
+list_one_offs(struct listing *l, const char *stack)
+{
+	const struct task_span all = state_tasks_of_service(l->state, "");
+
+	for (size_t i = 0; i < all.count; i++)
+		if (task_is_one_off(all.v[i]) &&
+		    str_eq(task_stack(all.v[i]), stack))
+			list_one_off(l, all.v[i], stack);
 }
 
 static void
@@ -191,6 +234,7 @@ access_describe_stack(const struct state *s, const struct controllers *m,
 		list_service(&l, x, stack);
 		has_routes |= routes_of(x->spec.endpoint).count > 0;
 	}
+	list_one_offs(&l, stack);
 	if (has_routes)
 		list_proxies(&l);
 	ret = l.text.len > 0 ? arena_strdup(a, buf_cstr(&l.text)) : "no ports";

@@ -78,6 +78,11 @@ def test_a_public_host_that_joins_later_opens_no_unconfirmed_port():
         check(tasks == [t["ID"] for t in m.live("shop_db")], "a task was replaced")
         check_in("No problems", m.swarm("problems"))
 
+        add_public_address(m)
+        m.swarm("compose", "-p", "shop", "-f", "-", "run", "-d", "--accept", "port", "-p", "6390:80", "db",
+                stdin=second)
+        wait_for("the summary has the task", lambda: "6390/tcp (a one-off task of db)" in open_ports(m))
+
 
 def may_write(m, service):
     pid = m.outer_pid(m.live(service)[0]["Status"]["ContainerStatus"]["PID"])
