@@ -161,6 +161,21 @@ add_unset(struct assessment *w, enum impact_verdict verdict,
 		   x->name);
 }
 
+/* As when staging would get the .env of production. A file that still sets a
+ * variable was overridden on purpose. */
+static bool
+is_from_other_file(const struct variable *was, const struct variable *x,
+		   const struct variables *now)
+{
+	if (was == NULL || str_empty(was->source) || str_empty(x->source) ||
+	    str_eq(was->value, x->value))
+		return false;
+	for (uint32_t i = 0; i < now->all.count; i++)
+		if (str_eq(now->all.v[i].source, was->source))
+			return false;
+	return true;
+}
+
 /* s is the deployed service, or else the new one. */
 static void
 find_unset(struct assessment *w, const struct service *s,
@@ -171,6 +186,14 @@ find_unset(struct assessment *w, const struct service *s,
 		const struct variable *was =
 			variables_find(kept, x->file, x->name);
 
+		if (is_from_other_file(was, x, now) &&
+		    may_use(w, s, str_or(was->value, "")))
+			impact_add(w, IMPACT_REFUSED, x->name,
+				   "variable %s of stack %s came from %s, and "
+				   "would get a different value from %s; to "
+				   "use the same file, pass --env-file %s",
+				   x->name, w->c->r->target, was->source,
+				   x->source, was->source);
 		if (was == NULL || str_empty(was->value) ||
 		    (!x->is_unset && !x->is_dropped) ||
 		    !may_use(w, s, was->value))

@@ -27,9 +27,10 @@ static const struct variable *
 find(struct kept *k, const char *file, const char *name)
 {
 	if (!k->has_asked && k->in->variables != NULL &&
-	    !str_empty(k->project->name))
+	    !str_empty(k->project->name)) {
 		k->had = k->in->variables(k->in->ctx, k->project->name, k->a);
-	k->has_asked = true;
+		k->has_asked = true;
+	}
 	return variables_find(k->had, file, name);
 }
 
@@ -53,12 +54,30 @@ note(struct kept *k, const char *key, struct variable x)
 	return at == NULL;
 }
 
+/* Unless its user names an env file, a one-off task must not get the .env of
+ * production in a stack that was deployed with another file. */
+static const struct variable *
+from_other_file(struct kept *k, const char *name)
+{
+	const struct variable *had;
+
+	if (!k->in->keeps_absent || k->in->env_file_count > 0 ||
+	    kvs_get(&k->in->env, name) != NULL)
+		return NULL;
+	had = find(k, "", name);
+	if (had == NULL || str_empty(had->source) ||
+	    strings_has(&k->files_read, had->source))
+		return NULL;
+	return had;
+}
+
 const char *
 kept_value(struct kept *k, const char *asked, const char *value,
 	   enum kept_use use)
 {
 	const char *name = arena_strdup(k->a, asked);
-	const struct variable *had = value == NULL ? find(k, "", name) : NULL;
+	const struct variable *had =
+		value == NULL ? find(k, "", name) : from_other_file(k, name);
 	const bool had_value = had != NULL && !str_empty(had->value);
 	const bool is_from_shell = kvs_get(&k->in->env, name) != NULL;
 	const struct variable own = {
@@ -72,6 +91,10 @@ kept_value(struct kept *k, const char *asked, const char *value,
 		.is_unset = value == NULL && use == KEPT_PLAIN
 	};
 
+	if (had != NULL && value != NULL) {
+		(void)note(k, name, *had);
+		return str_or(had->value, "");
+	}
 	if (had_value && ((!k->has_dotenv && !had->is_from_shell) ||
 			  (k->in->keeps_absent &&
 			   (had->is_from_shell || own.is_source_missing)) ||

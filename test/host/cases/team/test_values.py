@@ -43,6 +43,11 @@ def test_a_default_replaces_a_value_only_if_its_line_was_deleted():
         a.run("stack deploy -q --env-file live.env", V=1, LEVEL="info")
         said = a.run("stack deploy -q", 1, V=2)
         check("--accept value:KEY" in said and "LEVEL" not in said, said)
+        a.put(".env", "KEY=other\n")
+        check_in("pass --env-file live.env", a.run("compose up -d", 1, V=1, LEVEL="info"))
+        run = "compose %s run --rm -T web sh -c 'echo =$KEY='"
+        check_in("=real=", a.run(run % ""))
+        check_in("=other=", a.run(run % "--env-file .env"))
         a.put("live.env", "")
         a.run("stack deploy -q --env-file live.env", V=2)
         check_in("KEY=changeme", a.env())

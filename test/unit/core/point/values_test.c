@@ -110,6 +110,13 @@ T(a_default_replaces_a_value_only_if_its_line_was_deleted)
 		ROW("", "", DROPPED, 200),
 		ROW(SHELL, "real", DROPPED, 200), /* the default is the same */
 		ROW(SHELL, "other", SHELL, 200),
+#define FROM(file) ",\"Source\":\"" file "\""
+		ROW(FROM("test.env"), "other", FROM(".env"), 409),
+		ROW(FROM("test.env"), "real", FROM(".env"), 200),
+		ROW(FROM("test.env"), "other", FROM("test.env"), 200),
+		ROW(FROM("test.env"), "other", SHELL, 200),
+		ROW("", "other", FROM(".env"), 200), /* before 0.8.0 */
+#undef FROM
 #undef ROW
 	};
 	OPEN(s);
