@@ -145,7 +145,11 @@ def test_a_name_behind_a_cdn_gets_its_certificate_when_the_origin_changes():
         shop(m, HOST)
         check_in("status 525", m.swarm("cert", "renew", HOST, ok=False))
         m.swarm("cert", "renew", HOST, ok=False)
-        check(serial_at(m, m.swarm("cert", "root")), "no interim certificate")
+        # For a CDN that verifies the interim certificate, a user extends the root.
+        m.swarm("cert", "add", "--internal", HOST)
+        check_in("status 525", m.swarm("cert", "add", HOST, ok=False))
+        root = m.swarm("cert", "root")
+        wait_for("the interim certificate", lambda: serial_at(m, root))
         check(cert(m, HOST)["State"] == "failed", cert(m, HOST))
         check_in("no certificate yet", m.swarm("route", "ls", "-f", "state=down"))
         with by_hand(m, "cert-missing", "fix the cause"):
