@@ -10,12 +10,12 @@
 #include "core/codec/strings.h"
 #include "core/manager/cert_find.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
-#include "core/proxy/survey.h"
 
 #define NEW_VERSION_NS (60 * NS_PER_S)
 #define FIRST_CHECK_NS (5 * NS_PER_S) /* see TIMEOUT_MS in gates.c */
@@ -144,7 +144,7 @@ find_route_broken(const struct search *s, const void *object,
 
 	if (all.count == 0)
 		return false;
-	v = survey_of(s->env, s->a);
+	v = survey_of(s->env->state, s->env->controllers, s->env->now, s->a);
 	for (uint32_t i = 0; i < all.count; i++) {
 		const char *why = own_fault(&v, service, &all.v[i]);
 
@@ -168,9 +168,11 @@ find_proxy_failing(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct node_object *n = object;
+	const struct survey v = { s->env->state, s->env->controllers,
+				  s->env->now, .a = s->a };
 	const struct task *t;
 
-	ret->cause = survey_failure(s->env, n, s->a, &t);
+	ret->cause = survey_failure(&v, n, &t);
 	if (ret->cause == NULL || n->status.state != NODE_READY)
 		return false;
 	if (proxy_status_of(t) != NULL &&
@@ -194,7 +196,8 @@ find_proxy_failing(const struct search *s, const void *object,
 static const char *
 reach_fault(const struct survey *v, const struct reach *r)
 {
-	const struct search s = { v->env, .a = v->a };
+	const struct control_env env = { v->state, v->m, .now = v->now };
+	const struct search s = { &env, .a = v->a };
 
 	if (r->faulty == NULL)
 		return NULL;
@@ -217,7 +220,7 @@ find_task_unreachable(const struct search *s, const void *object,
 
 	if (ports.count == 0 || service->stopped_at != 0)
 		return false;
-	v = survey_of(s->env, s->a);
+	v = survey_of(s->env->state, s->env->controllers, s->env->now, s->a);
 	for (uint32_t i = 0; i < ports.count; i++) {
 		const struct reach r =
 			survey_reach(&v, service, ports.v[i].port);
@@ -254,7 +257,8 @@ find_route_failing(const struct search *s, const void *object,
 {
 	const struct service *service = object;
 	const struct route_specs all = routes_of(service->spec.endpoint);
-	const struct survey v = { s->env, s->env->state, .a = s->a };
+	const struct survey v = { s->env->state, s->env->controllers,
+				  s->env->now, .a = s->a };
 
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
@@ -325,7 +329,7 @@ routes_proved(const struct search *s, const void *object, int64_t *ret_at)
 
 	if (ports.count == 0)
 		return false;
-	v = survey_of(s->env, s->a);
+	v = survey_of(s->env->state, s->env->controllers, s->env->now, s->a);
 	is_whole = v.trouble == NULL;
 	for (uint32_t i = 0; i < ports.count; i++)
 		is_whole &=
@@ -377,6 +381,7 @@ static struct fault
 rules_fault(const struct survey *v, const struct service *s,
 	    const struct proxy_shared *shared)
 {
+	const struct control_env env = { v->state, v->m, .now = v->now };
 	const struct rules_digests want = rules_wanted(v->state, s, v->a);
 	const struct proxy_shared *has = state_cluster(v->state)->proxy;
 	struct fault ret = { 0 };
@@ -386,7 +391,7 @@ rules_fault(const struct survey *v, const struct service *s,
 			"new users or pages are being distributed", ROUTE_WAITS
 		};
 	state_each (struct node_object, n, v->state, OBJECT_NODE) {
-		const enum rules_state state = rules_on(v->env, n, want);
+		const enum rules_state state = rules_on(&env, n, want);
 		const char *host = n->description.hostname;
 
 		if (state == RULES_OLD)
@@ -414,7 +419,7 @@ may_still_listen(const struct survey *v, const struct service *s,
 	const struct reach reach = survey_reach(v, s, r->port);
 
 	return reach.ready == 0 && reach.closed > 0 &&
-	       readiness_is_open(v->state, s, v->env->now.wall_ns);
+	       readiness_is_open(v->state, s, v->now.wall_ns);
 }
 
 /* A new task has to prove its ports. One that has got a route while it ran is
@@ -427,7 +432,7 @@ is_unchecked(const struct survey *v, const struct service *s)
 
 	for (size_t i = 0; i < all.count; i++)
 		if (task_is_wanted(all.v[i]) &&
-		    (llabs(v->env->now.wall_ns - all.v[i]->routed_at) <
+		    (llabs(v->now.wall_ns - all.v[i]->routed_at) <
 			     FIRST_CHECK_NS ||
 		     controllers_adds_routes(v->state, s, all.v[i])))
 			return true;
@@ -614,7 +619,8 @@ control_route_list(struct control *c)
 					      "maintenance", NULL };
 	struct cert_finder certs =
 		cert_finder(c->env->state, c->env->now.wall_ns, c->a);
-	struct survey v = survey_of(c->env, c->a);
+	struct survey v = survey_of(c->env->state, c->env->controllers,
+				    c->env->now, c->a);
 	const struct proxy_shared shared = rules_shared(v.state, c->a);
 	const struct service *s;
 	struct control_list l;
@@ -699,9 +705,10 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 		const struct service *s = services.v[i];
 		const struct route_specs all = routes_of(s->spec.endpoint);
 
-		if (all.count > 0 && v.env == NULL) {
+		if (all.count > 0 && v.state == NULL) {
 			certs = cert_finder(env->state, env->now.wall_ns, a);
-			v = survey_of(env, a);
+			v = survey_of(env->state, env->controllers, env->now,
+				      a);
 			shared = rules_shared(v.state, a);
 		}
 		for (uint32_t k = 0; k < all.count; k++) {

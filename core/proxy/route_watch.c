@@ -13,7 +13,6 @@
 #define FAILING_MS 8000	 /* a program may answer 503 while it warms up */
 #define SETTLED_MS 11000 /* the window has no answer of an old task then */
 #define PENDING_MAX_MS 45000
-#define SUM_MAX UINT32_MAX /* of a reported number */
 
 /* A route is not broken while it keeps enough of its former good answers,
  * because the errors then belong to additional requests. */
@@ -153,28 +152,6 @@ route_watch_describe(const struct route_counts *w, struct arena *a)
 }
 
 /* ---- the leader ---------------------------------------------------------- */
-
-static void
-add_answers(struct route_answers *sum, struct route_answers x)
-{
-	sum->good += min_u64(x.good, SUM_MAX);
-	sum->errors += min_u64(x.errors, SUM_MAX);
-}
-
-void
-route_watch_add(struct route_watch *sum, const struct route_watch *x)
-{
-	add_answers(&sum->before, x->before);
-	add_answers(&sum->window, x->window);
-	add_answers(&sum->latest, x->latest);
-	sum->expected += min_u64(x->expected, SUM_MAX);
-	sum->failing_ms = max_u64(sum->failing_ms, x->failing_ms);
-	sum->quiet_ms = max_u64(sum->quiet_ms, min_u64(x->quiet_ms, SUM_MAX));
-	sum->root_works |= x->root_works;
-	sum->root_errs |= x->root_errs;
-	sum->root_is_cut_off |= x->root_is_cut_off;
-	sum->root_fails |= x->root_fails;
-}
 
 static bool
 has_worked(const struct route_watch *sum)

@@ -48,8 +48,6 @@ struct route_watch *route_watch_describe(const struct route_counts *w,
 
 /* ---- the leader ---------------------------------------------------------- */
 
-void route_watch_add(struct route_watch *sum, const struct route_watch *x);
-
 enum watch_verdict { WATCH_FINE, WATCH_PENDING, WATCH_BROKEN };
 /* settled_ms: for how long all new tasks of the stack have been ready. If
  * is_starting, one of them has not passed its health check, and has been past

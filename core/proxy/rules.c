@@ -141,18 +141,6 @@ rules_wanted(const struct state *state, const struct service *s,
 				       wanted_of(OBJECT_SERVICE, s, a) };
 }
 
-const struct proxy_news *
-proxy_news_of(const struct controllers *m, const char *node_id)
-{
-	const struct task *t =
-		m != NULL ? proxy_task_on(m->state, node_id) : NULL;
-	const struct proxy_news *news =
-		t != NULL ? map_get(feature_reports(m, &proxy_feature), node_id)
-			  : NULL;
-
-	return news != NULL && str_eq(news->task_id, t->head.id) ? news : NULL;
-}
-
 static bool
 has_digest(const struct proxy_news *news, uint64_t digest)
 {

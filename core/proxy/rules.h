@@ -7,6 +7,7 @@
 #define CORE_PROXY_RULES_H
 
 #include "core/api/control.h"
+#include "core/manager/verdict/survey.h"
 #include "core/model/net_item.h"
 #include "core/model/proxy/proxy.h"
 
@@ -16,10 +17,6 @@ struct bytes rules_of_items(struct net_items items, struct arena *a);
 /* Returns the users and pages that the routes name. The cluster gets a copy in
  * the leader's next step. */
 struct proxy_shared rules_shared(const struct state *s, struct arena *a);
-
-/* Returns the report of the node's current proxy, or NULL. */
-const struct proxy_news *proxy_news_of(const struct controllers *m,
-				       const char *node_id);
 
 enum rules_state {
 	RULES_IN_FORCE, /* or the node takes no connections */

@@ -10,11 +10,11 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
 #include "core/manager/update/startup.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/proxy/proxy.h"
-#include "core/proxy/survey.h"
 #include "core/proxy/route_watch.h"
 #include "core/state/tags.h"
 
@@ -225,9 +225,8 @@ judge_broken(const struct inquiry *q, const struct route_traffic *t,
 static void
 judge_routes(const struct inquiry *q, struct update_doubt *to)
 {
-	const struct control_env env = { .state = q->p->m->state,
-					 .controllers = q->p->m };
-	const struct survey v = { &env, env.state, .a = q->a };
+	const struct survey v =
+		survey_of(q->p->m->state, q->p->m, q->p->now, q->a);
 	const struct route_specs all = routes_of(q->routed->spec.endpoint);
 
 	for (uint32_t i = 0; i < all.count && to->failure == NULL; i++) {
@@ -310,7 +309,7 @@ verify_available(const struct survey *v, const struct service *s,
 	tags_each (struct service, x, v->state, SERVICES_OF_STACK,
 		   service_stack(s))
 		if (x->update_status != NULL &&
-		    v->env->now.wall_ns - x->update_status->completed_at <
+		    v->now.wall_ns - x->update_status->completed_at <
 			    ALLOWANCE_NS)
 			add_signs(v->state, x, &all);
 	return (struct objection){
@@ -349,7 +348,7 @@ verify_cuts(const struct survey *v, const struct service *s)
 	uint64_t sum = 0;
 
 	if (u == NULL || (u->completed_at != 0 &&
-			  v->env->now.wall_ns - u->completed_at > ALLOWANCE_NS))
+			  v->now.wall_ns - u->completed_at > ALLOWANCE_NS))
 		return (struct objection){ 0 };
 	for (uint32_t i = 0; i < v->serving.count; i++)
 		sum += count_cuts(v, v->serving.v[i].news, s);

@@ -2,6 +2,7 @@
 #include "core/proxy/route_watch.h"
 
 #include "core/base/arena.h"
+#include "core/manager/verdict/survey.h"
 #include "test/t.h"
 
 #define MONITOR_S 5

@@ -1,11 +1,13 @@
-/* survey.h - what the proxies report about routes and tasks, for the problems
- * and for the list of routes. */
-#ifndef CORE_PROXY_SURVEY_H
-#define CORE_PROXY_SURVEY_H
+/* survey.h - collects what the proxies report about routes and tasks. These are
+ * the facts for verdict.h. */
+#ifndef CORE_MANAGER_VERDICT_SURVEY_H
+#define CORE_MANAGER_VERDICT_SURVEY_H
 
-#include "core/api/control.h"
 #include "core/base/name_list.h"
 #include "core/model/proxy/proxy.h"
+#include "core/state/state.h"
+
+struct controllers;
 
 struct serving {
 	const struct node_object *node;
@@ -15,20 +17,26 @@ struct serving {
 
 /* The proxies of the ready nodes. */
 struct survey {
-	const struct control_env *env;
 	const struct state *state;
+	const struct controllers *m; /* NULL: this is not the leader */
+	struct now now;
 	struct arena *a;
 	LIST_OF(struct serving) serving;
 	const char *trouble; /* of one that does not serve all; or NULL */
 	bool is_starting;    /* starting is its only trouble */
 	bool fails_serving;  /* it takes connections nevertheless */
 };
-struct survey survey_of(const struct control_env *env, struct arena *a);
+/* One survey serves any number of verdicts. */
+struct survey survey_of(const struct state *state, const struct controllers *m,
+			struct now now, struct arena *a);
+
+/* Returns the report of the node's current proxy, or NULL. m may be NULL. */
+const struct proxy_news *proxy_news_of(const struct controllers *m,
+				       const char *node_id);
 
 /* Returns why the node's proxy, or the trial of its next image, has failed, and
  * that task; or NULL. */
-const char *survey_failure(const struct control_env *env,
-			   const struct node_object *n, struct arena *a,
+const char *survey_failure(const struct survey *v, const struct node_object *n,
 			   const struct task **ret_task);
 
 /* The running tasks of a service, at one port. */
@@ -47,5 +55,6 @@ struct reach survey_reach(const struct survey *v, const struct service *s,
 /* Returns the sum over all proxies, with the highest share of failures. */
 struct route_traffic survey_traffic(const struct survey *v,
 				    const struct route_spec *r);
+void route_watch_add(struct route_watch *sum, const struct route_watch *x);
 
 #endif

@@ -1,18 +1,33 @@
 /* survey.c - see survey.h. */
-#include "core/proxy/survey.h"
+#include "core/manager/verdict/survey.h"
 
 #include <string.h>
 
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/controllers_impl.h"
+#include "core/manager/feature.h"
+#include "core/manager/system/system.h"
 #include "core/model/evidence.h"
 #include "core/model/naming.h"
 #include "core/model/reason/old.h"
 #include "core/model/status.h"
-#include "core/proxy/proxy.h"
-#include "core/proxy/rules.h"
-#include "core/proxy/route_watch.h"
+
+#define SUM_MAX UINT32_MAX /* of a reported number */
+
+const struct proxy_news *
+proxy_news_of(const struct controllers *m, const char *node_id)
+{
+	const struct task *t =
+		m != NULL ? proxy_task_on(m->state, node_id) : NULL;
+	const struct proxy_news *news = NULL;
+
+	feature_each (f, report)
+		if (t != NULL && (*f)->report == &proxy_news_type)
+			news = map_get(feature_reports(m, *f), node_id);
+	return news != NULL && str_eq(news->task_id, t->head.id) ? news : NULL;
+}
 
 /* Returns NULL if the proxy works, or is still starting. */
 static const char *
@@ -30,25 +45,25 @@ failure_of(const struct task *t, struct arena *a)
 }
 
 const char *
-survey_failure(const struct control_env *env, const struct node_object *n,
-	       struct arena *a, const struct task **ret_task)
+survey_failure(const struct survey *v, const struct node_object *n,
+	       const struct task **ret_task)
 {
-	const struct proxy_news *news =
-		proxy_news_of(env->controllers, n->head.id);
-	const struct task *t = proxy_task_on(env->state, n->head.id);
-	const char *why = t != NULL ? failure_of(t, a) : NULL;
+	const struct proxy_news *news = proxy_news_of(v->m, n->head.id);
+	const struct task *t = proxy_task_on(v->state, n->head.id);
+	const char *why = t != NULL ? failure_of(t, v->a) : NULL;
 
 	*ret_task = t;
 	if (why == NULL && news != NULL && proxy_status_of(t) != NULL &&
-	    env->now.mono_ms >= feature_report_ms(news) + EVIDENCE_EXPIRY_MS)
+	    v->now.mono_ms >= feature_report_ms(news) + EVIDENCE_EXPIRY_MS)
 		return "it has not been checked for two minutes";
 	return why;
 }
 
 struct survey
-survey_of(const struct control_env *env, struct arena *a)
+survey_of(const struct state *state, const struct controllers *m,
+	  struct now now, struct arena *a)
 {
-	struct survey v = { env, env->state, .a = a };
+	struct survey v = { state, m, now, .a = a };
 
 	state_each (struct node_object, n, v.state, OBJECT_NODE) {
 		const struct task *t = proxy_task_on(v.state, n->head.id),
@@ -60,11 +75,10 @@ survey_of(const struct control_env *env, struct arena *a)
 		if (t == NULL || t->desired_state == TASK_REMOVE ||
 		    n->status.state != NODE_READY)
 			continue;
-		why = survey_failure(env, n, a, &failed);
+		why = survey_failure(&v, n, &failed);
 		if (serves)
 			*array_push(&v.serving, a) = (struct serving){
-				n, s,
-				proxy_news_of(env->controllers, n->head.id)
+				n, s, proxy_news_of(m, n->head.id)
 			};
 		if ((why == NULL && serves) || v.fails_serving ||
 		    (why == NULL && v.trouble != NULL && !v.is_starting))
@@ -136,14 +150,35 @@ survey_reach(const struct survey *v, const struct service *s, uint64_t port)
 
 /* ---- requests ------------------------------------------------------------ */
 
+static void
+add_answers(struct route_answers *sum, struct route_answers x)
+{
+	sum->good += min_u64(x.good, SUM_MAX);
+	sum->errors += min_u64(x.errors, SUM_MAX);
+}
+
+void
+route_watch_add(struct route_watch *sum, const struct route_watch *x)
+{
+	add_answers(&sum->before, x->before);
+	add_answers(&sum->window, x->window);
+	add_answers(&sum->latest, x->latest);
+	sum->expected += min_u64(x->expected, SUM_MAX);
+	sum->failing_ms = max_u64(sum->failing_ms, x->failing_ms);
+	sum->quiet_ms = max_u64(sum->quiet_ms, min_u64(x->quiet_ms, SUM_MAX));
+	sum->root_works |= x->root_works;
+	sum->root_errs |= x->root_errs;
+	sum->root_is_cut_off |= x->root_is_cut_off;
+	sum->root_fails |= x->root_fails;
+}
+
 struct route_traffic
 survey_traffic(const struct survey *v, const struct route_spec *r)
 {
 	struct route_traffic sum = { .route = route_name(r, v->a) };
 
 	state_each (struct node_object, n, v->state, OBJECT_NODE) {
-		const struct proxy_news *news =
-			proxy_news_of(v->env->controllers, n->head.id);
+		const struct proxy_news *news = proxy_news_of(v->m, n->head.id);
 		const struct route_traffic *x;
 		size_t at;
 
