@@ -5,8 +5,8 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/compose/load/dotenv.h"
 #include "core/model/proxy/public_dns.h"
+#include "core/protocol/backup/order.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/text_file.h"
@@ -128,6 +128,7 @@ read_credentials(struct cli *cli, struct setup *s, struct err *e)
 {
 	const char *path = flag_str(s->p, "credentials");
 	const bool is_stdin = str_eq(path, "-");
+	struct backup_credentials all = { 0 };
 	char *text;
 	int r;
 
@@ -139,8 +140,15 @@ read_credentials(struct cli *cli, struct setup *s, struct err *e)
 			   is_stdin ? cli->in_fd : -1, FILE_MAX, &cli->arena,
 			   &text, e);
 	if (r == 0)
-		r = env_file_read(path, text, strlen(text), &(struct kvs){ 0 },
-				  &cli->arena, &s->credentials, NULL, e);
+		r = backup_credentials_read(text, &cli->arena, &all, e);
+	if (r == 0 && all.files.count > 0)
+		r = err_set(e, -EINVAL,
+			    "a DNS provider takes no files: use only lines "
+			    "NAME=VALUE");
+	for (uint32_t i = 0; i < all.variables.count; i++)
+		*array_push(&s->credentials, &cli->arena) = arena_printf(
+			&cli->arena, "%s=%s", all.variables.v[i].key,
+			all.variables.v[i].value);
 	return r < 0 ? err_wrap(e, r, "--credentials") : 0;
 }
 

@@ -6,6 +6,7 @@ import glob
 import json
 import os
 import pathlib
+import re
 import time
 
 import acme
@@ -43,9 +44,10 @@ def shop_at(provider, kind=Cluster):
             routes.wait_ready(m)
 
             def dns_set(*flags, secret=SECRET, ok=True):
+                as_in_dotenv = re.sub(r"(?m)=(.*)$", r'="\1"  # from the console',
+                                      variables.replace(SECRET, secret))
                 return m.swarm("dns", "set", "--image", IMAGE, "--credentials", "-", *flags, name,
-                               stdin=variables.replace(SECRET, secret).encode(), ok=ok,
-                               timeout=200)
+                               stdin=as_in_dotenv.encode(), ok=ok, timeout=200)
             yield c, dns_set
 
 
