@@ -173,6 +173,10 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"Install the kernel modules nft_dup_ipv4, sch_ingress, cls_u32 "
 		"and act_mirred, and restart the daemon; or give each port an "
 		"allow list" },
+	[FINDING_USER_NAMESPACE] = { DOCTOR_PROBLEM, "kernel",
+		"the daemon of {0} runs in a user namespace, as in an "
+		"unprivileged LXC container, so no task can start there: {2}",
+		"Use a virtual machine or a privileged container" },
 };
 /* clang-format on */
 

@@ -21,6 +21,7 @@
  * end an option. */
 #define LAYERS "lowerdir=l,upperdir=u,workdir=w"
 #define MOUNTS_MAX 5
+#define INITIAL_USER_NAMESPACE 0xEFFFFFFDU /* its inode in all kernels */
 
 /* If overlayfs cannot create its work directory, it mounts read-only, and hides
  * the cause. Creating the directory here shows the cause. If that succeeds, a
@@ -91,6 +92,16 @@ clean_up(const char *dir)
 		(void)rmdir(strrchr(dir, '/') + 1);
 }
 
+/* There, overlayfs cannot set its trusted attributes on any file system. */
+static bool
+is_in_user_namespace(void)
+{
+	struct stat st;
+
+	return stat("/proc/self/ns/user", &st) == 0 &&
+	       st.st_ino != INITIAL_USER_NAMESPACE;
+}
+
 static void
 try_in(struct doctor_run *run, char *dir)
 {
@@ -106,7 +117,10 @@ try_in(struct doctor_run *run, char *dir)
 		doctor_found(run, FINDING_NO_CHECK, "the file system",
 			     "its disk is full");
 	else if (failed != NULL)
-		doctor_found(run, FINDING_NO_LAYERS, run->root,
+		doctor_found(run,
+			     is_in_user_namespace() ? FINDING_USER_NAMESPACE
+						    : FINDING_NO_LAYERS,
+			     run->root,
 			     arena_printf(&run->arena, "cannot %s: %s", failed,
 					  strerror(code)));
 	if (inside)

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/wait.h>
 #include <sys/socket.h>
 
 #include "net/doctor/packet.h"
@@ -305,6 +306,48 @@ T(a_file_system_without_overlay_support_is_found)
 	OK(umount(dir) == 0);
 	state_dir = NULL;
 	rmdir(dir);
+}
+
+static bool
+put_in_proc(const char *path, const char *text)
+{
+	FILE *file = fopen(path, "w");
+
+	return file != NULL && fputs(text, file) >= 0 && fclose(file) == 0;
+}
+
+/* The namespace cannot be left, so this runs in a child process. */
+static int
+diagnose_in_user_namespace(void)
+{
+	struct result r;
+
+	if (unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET) < 0)
+		return ENOSYS;
+	OK(put_in_proc("/proc/self/setgroups", "deny"));
+	OK(put_in_proc("/proc/self/uid_map", "0 0 1"));
+	OK(put_in_proc("/proc/self/gid_map", "0 0 1"));
+	OK(mount("none", "/tmp", "tmpfs", 0, NULL) == 0);
+	state_dir = "/tmp";
+	r = diagnose(NULL);
+	EQ(r.kinds[FINDING_USER_NAMESPACE], 1);
+	EQ(r.kinds[FINDING_NO_LAYERS], 0);
+	return 0;
+}
+
+T(a_user_namespace_is_named_instead_of_the_file_system)
+{
+	int status;
+	pid_t pid;
+
+	own_namespace();
+	pid = fork();
+	if (pid == 0)
+		_exit(diagnose_in_user_namespace());
+	EQ(waitpid(pid, &status, 0), pid);
+	if (WIFEXITED(status) && WEXITSTATUS(status) == ENOSYS)
+		T_SKIP("kernel", "this kernel has no user namespaces");
+	EQ(status, 0);
 }
 
 static int
