@@ -10,7 +10,6 @@
 #include "core/history/history.h"
 #include "core/manager/controllers.h"
 #include "core/manager/job.h"
-#include "core/manager/remains.h"
 #include "core/manager/update/revision.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
@@ -414,15 +413,6 @@ first_number(const struct recording *r)
 	return last + 1;
 }
 
-/* Returns false for a removed stack whose volumes were deleted. */
-static bool
-has_data(const struct control *c)
-{
-	const struct stack_entry *e = impact_continued_remains(c);
-
-	return e == NULL || remains_data(c->env->state, e) == REMAINS_LIVE;
-}
-
 /* A value whose source is absent stays stored until a user gives it up, even if
  * none of the deployed services uses it. */
 static const struct variables *
@@ -461,7 +451,7 @@ variables_after(const struct recording *r)
 		return variables_merge(NULL, c->ret->variables, c->a);
 	kept = impact_stored_variables(c);
 	return variables_merge(c->r->params.prune ? NULL : kept,
-			       with_absent(c, has_data(c) ? kept : NULL), c->a);
+			       with_absent(c, kept), c->a);
 }
 
 static void

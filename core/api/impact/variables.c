@@ -152,12 +152,20 @@ static void
 add_unset(struct assessment *w, enum impact_verdict verdict,
 	  const struct variable *x)
 {
+	const struct stack_entry *removed = impact_continued_remains(w->c);
+	const bool is_deleted =
+		removed != NULL &&
+		remains_data(w->v.state, removed) == REMAINS_RECOVERABLE;
+
 	impact_add(w, verdict, x->name,
-		   "variable %s is no longer set, so stack %s would %s; to "
+		   "variable %s is no longer set, so stack %s would %s%s; to "
 		   "keep the deployed value, add --keep-variable %s",
 		   x->name, w->c->r->target,
 		   x->is_dropped ? "use the default of its compose file"
 				 : "lose its value",
+		   is_deleted ? ", and a restore of its deleted volumes may "
+				"need the stored value"
+			      : "",
 		   x->name);
 }
 
@@ -237,7 +245,7 @@ find_emptied(struct assessment *w, const char *name,
 			   name, name_list_text(&emptied, w->a));
 }
 
-/* A stack whose volumes were deleted starts afresh. */
+/* Deleted volumes count, too, as long as they can be restored. */
 static void
 check_new_service(struct assessment *w, const struct service *s,
 		  const struct variables *now)
@@ -250,7 +258,7 @@ check_new_service(struct assessment *w, const struct service *s,
 		find_unset(w, s, last->variables, now);
 	} else if (removed == NULL) {
 		check_stranger(w, now);
-	} else if (remains_data(w->v.state, removed) == REMAINS_LIVE) {
+	} else if (remains_data(w->v.state, removed) != REMAINS_NO_DATA) {
 		find_unset(w, s, removed->variables, now);
 		find_emptied(w, removed->stack, removed->variables, now);
 	}
@@ -323,6 +331,45 @@ was_replaced(const struct state *s, const struct content_owner *o,
 	return false;
 }
 
+/* o may be NULL. */
+static void
+add_blank_secret(struct assessment *w, const struct content_owner *o)
+{
+	if (o != NULL && !is_blank(control_secret_content(w->v.state, o)))
+		impact_add(w, IMPACT_REFUSED, o->spec.name,
+			   "secret %s would lose its value, because the new "
+			   "value is only whitespace",
+			   o->spec.name);
+}
+
+/* Returns the secret that the request creates with this ID, or NULL. */
+static const struct content_owner *
+new_secret(const struct assessment *w, const char *id)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct content_owner *o = tx->ops[i].object;
+
+		if (o != NULL && tx->ops[i].type == OBJECT_SECRET &&
+		    str_eq(o->head.id, id))
+			return o;
+	}
+	return NULL;
+}
+
+/* Returns the removed stack's secret that c takes the place of, or NULL. */
+static const struct content_owner *
+kept_secret(const struct assessment *w, const struct content *c)
+{
+	const struct stack_entry *removed = impact_continued_remains(w->c);
+	const struct content_owner *o = new_secret(w, c->owner);
+
+	return removed != NULL && o != NULL
+		       ? remains_owner(removed, OBJECT_SECRET, o->spec.name)
+		       : NULL;
+}
+
 void
 impact_on_secret(struct assessment *w, const void *before, const void *after)
 {
@@ -332,16 +379,11 @@ impact_on_secret(struct assessment *w, const void *before, const void *after)
 	if (before != NULL || w->c->r->op != OP_STACK_DEPLOY)
 		return;
 	o = state_get(w->v.state, OBJECT_SECRET, str_or(c->owner, ""));
-	if (o == NULL)
-		return;
 	w->is_binding |= w->c->ret->variables != NULL;
 	/* As after "echo $PASSWORD >password.txt" without that variable. */
-	if (is_blank(c) && !is_blank(control_secret_content(w->v.state, o)))
-		impact_add(w, IMPACT_REFUSED, o->spec.name,
-			   "secret %s would lose its value, because the new "
-			   "value is only whitespace",
-			   o->spec.name);
-	if (o->rotated_after != 0 && was_replaced(w->v.state, o, &c->data))
+	if (is_blank(c))
+		add_blank_secret(w, o ?: kept_secret(w, c));
+	if (o != NULL && o->rotated_after != 0 && was_replaced(w->v.state, o, &c->data))
 		impact_add(w, IMPACT_REFUSED, o->spec.name,
 			   "secret %s would get back a value that \"swarm "
 			   "secret update\" has replaced; update or delete its "
@@ -352,17 +394,10 @@ impact_on_secret(struct assessment *w, const void *before, const void *after)
 static bool
 is_recreated_for_stack(const struct assessment *w, const char *id)
 {
-	const struct tx *tx = &w->c->ret->tx;
+	const struct content_owner *o = new_secret(w, id);
 
-	for (size_t i = 0; i < tx->count; i++) {
-		const struct content_owner *o = tx->ops[i].object;
-
-		if (o != NULL && tx->ops[i].type == OBJECT_SECRET &&
-		    str_eq(o->head.id, id))
-			return str_eq(kvs_get(&o->spec.labels, STACK_LABEL),
-				      w->c->r->target);
-	}
-	return false;
+	return o != NULL &&
+	       str_eq(kvs_get(&o->spec.labels, STACK_LABEL), w->c->r->target);
 }
 
 /* Docker's users rotate a secret by creating one with another name, and

@@ -231,10 +231,47 @@ T(they_go_with_the_last_volume_and_its_backups)
 	shop_run(&s);
 	EQ(remains_data(s.c.state, remains_of(s.c.state, "shop")),
 	   REMAINS_RECOVERABLE);
-	/* A fresh start needs no confirmation. */
-	shop_do(&s, "POST /stacks/shop/deploy",
+	shop_do(&s, "POST /stacks/shop/deploy?accept=value:KEY",
 		FILES("shop", SHOP_DB(""), VARIABLE("", DROPPED)));
 	OK(remains_of(s.c.state, "shop") == NULL);
+}
+
+T(a_backup_of_a_deleted_volume_keeps_its_key)
+{
+#define WITH_KEY(value, more)                                                  \
+	FILES("shop", SHOP_DB(value), VARIABLE(value, more))
+	OPEN(s);
+	struct volume_object *o;
+
+	shop_do(&s, "POST /stacks/shop/deploy", WITH_KEY("real", SHELL));
+	shop_do(&s, "DELETE /stacks/shop", NULL);
+	o = object_clone(shop_volume(&s, "shop_data"));
+	volume_give_up(o, s.c.now.wall_ns);
+	ct_put(&s.c, o, TX_ANY);
+	shop_run(&s);
+	EQ(shop_ask(&s, "POST /stacks/shop/deploy", WITH_KEY("", DROPPED)),
+	   409);
+	HAS(s.answer, "a restore of its deleted volumes");
+	EQ(shop_ask(&s, "POST /stacks/shop/deploy", WITH_KEY("", UNSET)), 409);
+	EQ(shop_ask(&s, "POST /stacks/shop/deploy", WITH_KEY("", SHELL)), 409);
+	shop_do(&s, "POST /stacks/shop/deploy", WITH_KEY("real", SHELL));
+	shop_do(&s, "POST /backups/jobs", RESTORE);
+	EQ(shop_ask(&s, "GET /stacks/shop/history?variables=true", NULL), 200);
+	HAS(s.answer, "\"real\"");
+#undef WITH_KEY
+}
+
+T(a_blank_file_does_not_replace_the_secret_of_a_removed_stack)
+{
+	OPEN(s);
+
+	shop_do(&s, DEPLOY, WITH_ALL);
+	shop_do(&s, "DELETE /stacks/app", NULL);
+	EQ(shop_ask(&s, DEPLOY,
+		    APP(ENV("real") READS("app_key"),
+			VARIABLE("real", SHELL) SECRET("app", "Cg=="))),
+	   409);
+	HAS(s.answer, "--accept value:app_key");
 }
 
 /* ---- rollbacks ----------------------------------------------------------- */
