@@ -77,6 +77,9 @@ void removal_keep(const struct control *c, struct edits *edits,
 		  const char *stack);
 /* Deletes the remains that the deployment c has taken over. */
 void removal_hand_over(const struct control *c, struct edits *edits);
+/* Deletes the parts of the remains e that no data needs any more. */
+void removal_expire(const struct state *s, struct edits *edits,
+		    const struct stack_entry *e);
 
 /* ---- rollback.c ---------------------------------------------------------- */
 

@@ -70,8 +70,6 @@ forget_clocks(struct judge *j)
 static bool
 is_obsolete(struct plan *p, const struct stack_entry *e)
 {
-	if (remains_is(e))
-		return remains_data(p->m->state, e) == REMAINS_NO_DATA;
 	return e->request != NULL && e->result == ENTRY_SUCCEEDED &&
 	       plan_has_lasted(p, e->ended_at, LINGER_NS);
 }
@@ -91,7 +89,9 @@ judge_step(struct controllers *m, struct plan *p)
 		j->slow_ms = p->now.mono_ms + SLOW_LOOK_MS;
 	j->is_busy = false;
 	state_each (struct stack_entry, e, m->state, OBJECT_ENTRY) {
-		if (is_obsolete(p, e))
+		if (remains_is(e))
+			removal_expire(m->state, &p->edits, e);
+		else if (is_obsolete(p, e))
 			edits_delete(&p->edits, e);
 		if (e->request != NULL || e->result != ENTRY_RUNNING)
 			continue;

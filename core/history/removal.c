@@ -3,9 +3,11 @@
 #include "core/api/impact/impact.h"
 #include "core/base/str.h"
 #include "core/history/history.h"
+#include "core/manager/controllers.h"
 #include "core/manager/remains.h"
 #include "core/model/drill.h"
 #include "core/model/point.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/volumes.h"
 
 /* ---- the removal --------------------------------------------------------- */
@@ -96,6 +98,35 @@ is_copy(const struct stack_state *stack)
 	return false;
 }
 
+static bool
+gets_points(const struct stack_state *stack)
+{
+	for (uint32_t i = 0; i < stack->services.count; i++) {
+		const struct kvs *labels = &stack->services.v[i].spec.labels;
+
+		if (behavior_has(labels, BEHAVIOR_CREATES_RESTORE_POINTS) ||
+		    kvs_get(labels, LABEL_POINT_ON_DEPLOY) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* The next deployment's restore point gets it. A removal must not fail because
+ * of its size. */
+static void
+add_version(const struct stack_state *last, struct stack_entry *e)
+{
+	owned(buf_fini) struct buf packed = { .secret = true };
+
+	if (!gets_points(last))
+		return;
+	model_pack(&stack_state_type, last, &packed);
+	if (packed.len > TX_BYTES_MAX / 4)
+		return;
+	e->state->services = last->services;
+	e->state->networks = last->networks;
+}
+
 static void
 add_earlier(const struct stack_entry *earlier, struct stack_entry *e,
 	    struct arena *a)
@@ -120,7 +151,8 @@ is_worth_keeping(const struct stack_entry *e)
 	     e->variables != NULL && i < e->variables->all.count; i++)
 		if (!str_empty(e->variables->all.v[i].value))
 			return true;
-	return e->state->secrets.count + e->state->configs.count > 0;
+	return e->state->secrets.count + e->state->configs.count > 0 ||
+	       e->state->services.count > 0;
 }
 
 static void
@@ -151,7 +183,10 @@ removal_keep(const struct control *c, struct edits *edits, const char *stack)
 		.kind = ENTRY_CHANGE,
 		.result = ENTRY_SUCCEEDED,
 		.ended_at = c->env->now.wall_ns,
-		.request = &(struct entry_request){ .op = OP_STACK_REMOVE },
+		.request = &(struct entry_request){ .op = OP_STACK_REMOVE,
+						    .user_id = c->r->user_id },
+		.was_settled = all.count == 0 ||
+			       all.v[all.count - 1]->result == ENTRY_SUCCEEDED,
 		.variables = now.variables,
 		.state = arena_alloc(c->a, sizeof(struct stack_state)),
 	};
@@ -168,10 +203,12 @@ removal_keep(const struct control *c, struct edits *edits, const char *stack)
 		if (last->services.count == 0) {
 			add_contents(was, &e, c->a);
 			last = was;
+			e.was_settled = all.v[i - 1]->was_settled;
 		}
 	}
 	if (is_copy(last) || remains_data(s, &e) == REMAINS_NO_DATA)
 		return;
+	add_version(last, &e);
 	if (earlier != NULL)
 		add_earlier(earlier, &e, c->a);
 	if (is_worth_keeping(&e))
@@ -215,10 +252,33 @@ removal_hand_over(const struct control *c, struct edits *edits)
 		return;
 	model_copy(&stack_entry_type, e, c->a, &rest);
 	rest.variables = NULL;
+	rest.state->services.count = rest.state->networks.count = 0;
 	drop_deployed(c, OBJECT_SECRET, &rest.state->secrets);
 	drop_deployed(c, OBJECT_CONFIG, &rest.state->configs);
 	if (c->r->params.prune || !is_worth_keeping(&rest))
 		edits_delete(edits, e);
 	else if (!model_equal(&stack_entry_type, e, &rest))
 		put_remains(edits, e, rest);
+}
+
+/* The last version holds on to its images, so it is kept only while a
+ * deployment may start on its data. */
+void
+removal_expire(const struct state *s, struct edits *edits,
+	       const struct stack_entry *e)
+{
+	const enum remains_data data = remains_data(s, e);
+	struct stack_entry *to;
+
+	if (data == REMAINS_NO_DATA) {
+		edits_delete(edits, e);
+		return;
+	}
+	if (e->state->services.count == 0 ||
+	    (data == REMAINS_LIVE && !controllers_has_stack(s, e->stack)))
+		return;
+	to = edits_change(edits, e);
+	to->state->services.count = to->state->networks.count = 0;
+	if (!is_worth_keeping(to))
+		edits_delete(edits, e);
 }

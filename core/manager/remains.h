@@ -5,7 +5,9 @@
  *
  * They are stored as a history entry of a finished removal, which no list
  * shows. Its state has the secrets and configs, and its changes name the
- * stack's services and volumes. A stack has at most one.
+ * stack's services and volumes. A stack has at most one. If the stack gets
+ * restore points, the state also has its services and networks, for the point
+ * of the next deployment (core/point/recreated.c).
  */
 #ifndef CORE_MANAGER_REMAINS_H
 #define CORE_MANAGER_REMAINS_H

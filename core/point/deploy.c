@@ -29,14 +29,15 @@ put_by(const struct tx *tx, size_t at)
 enum task_change { TASKS_STAY, TASKS_RESTART, TASKS_GET_NEW_VERSION };
 
 static enum task_change
-task_change_of(const struct state *state, const struct service *to)
+task_change_of(const struct control *c, const struct service *to)
 {
 	const struct service *from =
-		state_get(state, OBJECT_SERVICE, to->head.id);
+		state_get(c->env->state, OBJECT_SERVICE, to->head.id);
 	struct revision was, is = revision_of(to);
 
 	if (from == NULL)
-		return TASKS_GET_NEW_VERSION;
+		return recreated_is_unchanged(c, to) ? TASKS_STAY
+						     : TASKS_GET_NEW_VERSION;
 	was = revision_of(from);
 	if (revision_same_tasks(&was, &is))
 		return TASKS_STAY;
@@ -139,7 +140,7 @@ need_of(const struct control *c)
 
 		if (own == NULL || (target != NULL && !str_eq(own, target)))
 			continue;
-		change = task_change_of(c->env->state, s);
+		change = task_change_of(c, s);
 		if (change > most) {
 			most = change;
 			stack = own;
@@ -203,16 +204,17 @@ deploy_assess(struct assessment *w)
 	uint64_t rand_state = 1;
 	struct stack_data data;
 	struct homes_view v;
-	struct point *made;
+	struct point *made = NULL;
 	struct err e;
 
 	if (need.stack == NULL || need.is_stated || need.is_restart ||
 	    shared_point(w->c, need.stack) != NULL)
 		return;
-	data = data_of_stack(&w->v, need.stack);
+	data = recreated_data(w->c, need.stack);
 	control_view(w->c->env, &v);
 	if (data.snapshots.count > 0 &&
-	    take_stack(&v, &rand_state, &like, &made, &e) < 0)
+	    (take_reserve(&v, &like, &made, &e) < 0 ||
+	     take_begin(&v, &rand_state, made, &data, &e) < 0))
 		impact_add(
 			w,
 			awaits_job(&w->v, need.stack, &data) ? IMPACT_WAITS
@@ -252,6 +254,7 @@ point_before(struct control *c, const struct point *like,
 {
 	const struct point *shared = shared_point(c, like->stack);
 	struct point *made = NULL;
+	struct stack_data data;
 	struct homes_view v;
 	int r = 0;
 
@@ -260,9 +263,12 @@ point_before(struct control *c, const struct point *like,
 			join_point(c, shared, like->is_optional, said);
 		return 0;
 	}
+	data = recreated_data(c, like->stack);
 	control_view(c->env, &v);
-	if (data_of_stack(&v, like->stack).snapshots.count > 0)
-		r = take_stack(&v, c->env->rand_state, like, &made, e);
+	if (data.snapshots.count > 0)
+		r = take_reserve(&v, like, &made, e)
+			    ?: take_begin(&v, c->env->rand_state, made, &data,
+					  e);
 	if (r == 0 && made != NULL && said != NULL)
 		said->point = arena_strdup(c->a, made->head.id);
 	homes_view_end(&v, r == 0 ? &c->ret->tx : NULL);
@@ -287,6 +293,7 @@ deploy_amend(struct control *c, struct stack_answer *said)
 
 	if (need.stack == NULL)
 		return;
+	recreated_describe(c, &like);
 	like.author = history_author(c);
 	like.is_optional =
 		!need.is_stated && (need.is_restart || is_accepted(c->r));

@@ -74,14 +74,17 @@ struct points {
 };
 struct points take_list(const struct state *s, const char *stack,
 			struct arena *a);
-/* Adds a point of like->stack as it is now, without snapshots. */
+/* Adds a point of like->stack as it is now, without snapshots. For a deployment
+ * of a stack without services, like has the entry and the state. */
 struct point *take_new(struct homes_view *v, const struct point *like);
 /* Orders the point's nodes to take these snapshots. Fails with a reason if they
  * cannot. */
 int take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	       const struct stack_data *data, struct err *e);
-/* Calls take_new() and take_begin() for like->stack, unless the stack is
- * busy. */
+/* Calls take_new() for like->stack, unless the stack is busy. */
+int take_reserve(struct homes_view *v, const struct point *like,
+		 struct point **ret, struct err *e);
+/* Calls take_reserve(), and take_begin() with the stack's data. */
 int take_stack(struct homes_view *v, uint64_t *rand_state,
 	       const struct point *like, struct point **ret, struct err *e);
 void take_fail(struct point *p, const char *why);
@@ -109,6 +112,21 @@ void deploy_assess(struct assessment *w);
 void deploy_amend(struct control *c, struct stack_answer *said);
 extern const struct finder point_problems[];
 extern const struct promise point_promises[];
+
+/* ---- recreated.c --------------------------------------------------------- */
+
+/* Returns whether the new service s has the version that its removed stack ran
+ * last. */
+bool recreated_is_unchanged(const struct control *c, const struct service *s);
+/* If like->stack has no services before the request, sets the point's entry,
+ * and gives it the removed stack's last version if that is known. */
+void recreated_describe(const struct control *c, struct point *like);
+/* Like data_of_stack(), but includes the data of the services that the request
+ * creates, and that of the removed stack. The result is in c->a. */
+struct stack_data recreated_data(const struct control *c, const char *stack);
+/* Returns the point with the removed stack's version if the stack's last change
+ * has created it again, or NULL. */
+const struct point *recreated_point(struct homes_view *v, const char *stack);
 
 /* ---- fill.c -------------------------------------------------------------- */
 

@@ -69,7 +69,9 @@ point_for_rollback(struct homes_view *v, const char *stack)
 		rollback_target(history_entries(v->state, stack, &v->arena));
 	const struct points all = take_list(v->state, stack, &v->arena);
 
-	for (uint32_t i = all.count; good != NULL && i > 0; i--)
+	if (good == NULL)
+		return recreated_point(v, stack);
+	for (uint32_t i = all.count; i > 0; i--)
 		if (all.v[i - 1]->phase == POINT_READY &&
 		    all.v[i - 1]->entry == good->number)
 			return all.v[i - 1];

@@ -83,6 +83,9 @@ choose_point(struct planning *w, struct err *e)
 
 	if (!str_empty(to))
 		return point_find(&w->v, stack, to, &w->p, e);
+	w->p = good == NULL ? recreated_point(&w->v, stack) : NULL;
+	if (w->p != NULL)
+		return 0;
 	if (good == NULL)
 		return err_set(
 			e, -ENOENT,

@@ -42,14 +42,11 @@ take_list(const struct state *s, const char *stack, struct arena *a)
 	return ret;
 }
 
-/* A stack that is older than its history gets the entry 1 with its next change.
- */
 static void
 number_point(struct homes_view *v, struct point *p)
 {
 	const struct points all = take_list(v->state, p->stack, &v->arena);
 
-	p->entry = max_u64(history_newest(v->state, p->stack), 1);
 	p->number = 1;
 	for (uint32_t i = 0; i < all.count; i++)
 		if (all.v[i]->entry == p->entry)
@@ -79,17 +76,24 @@ choose_id(struct homes_view *v, const struct point *p, char ret[ID_LEN + 1])
 		   p->entry << 32 | p->number, ret);
 }
 
+/* A stack that is older than its history gets the entry 1 with its next change.
+ */
 struct point *
 take_new(struct homes_view *v, const struct point *like)
 {
+	const bool is_described = like->origin == POINT_BEFORE_DEPLOY &&
+				  !controllers_has_stack(v->state, like->stack);
 	struct point from = *like, *p;
 	char id[ID_LEN + 1];
 
-	if (!str_empty(from.stack)) {
+	if (!str_empty(from.stack) && !is_described) {
 		from.state = capture_stack(v->state, from.stack, &v->arena);
 		from.has_worked = capture_is_settled(v->state, &from.state);
 	}
 	if (from.head.id == NULL) {
+		if (!is_described)
+			from.entry = max_u64(
+				history_newest(v->state, from.stack), 1);
 		number_point(v, &from);
 		choose_id(v, &from, id);
 		from.head.id = id;
@@ -223,10 +227,9 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 }
 
 int
-take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
-	   struct point **ret, struct err *e)
+take_reserve(struct homes_view *v, const struct point *like, struct point **ret,
+	     struct err *e)
 {
-	const struct stack_data data = data_of_stack(v, like->stack);
 	int r = 0;
 
 	if (like->origin != POINT_FOR_COPY)
@@ -242,10 +245,19 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	if (r == 0 ? like->origin != POINT_BEFORE_DEPLOY
 		   : like->origin == POINT_BY_SCHEDULE)
 		(void)homes_edit(v, anchor_of(v, like->stack));
-	if (r < 0)
-		return r;
-	*ret = take_new(v, like);
-	return take_begin(v, rand_state, *ret, &data, e);
+	if (r == 0)
+		*ret = take_new(v, like);
+	return r;
+}
+
+int
+take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
+	   struct point **ret, struct err *e)
+{
+	const struct stack_data data = data_of_stack(v, like->stack);
+
+	return take_reserve(v, like, ret, e)
+		       ?: take_begin(v, rand_state, *ret, &data, e);
 }
 
 /* ---- the phases ---------------------------------------------------------- */

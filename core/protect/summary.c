@@ -140,6 +140,8 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 	    all.v[rollback_last_change(all)]->kind == ENTRY_ROLLBACK)
 		return "this is already a rollback; choose another revision "
 		       "with swarm rollback --to";
+	if (good == NULL && p != NULL && data_point_is_usable(v, p))
+		return "swarm rollback --with-data";
 	if (good == NULL)
 		return has_data && deploy_creates_point(v->state, stack)
 			       ? "no earlier version to roll back to; the next "

@@ -383,7 +383,8 @@ impact_on_secret(struct assessment *w, const void *before, const void *after)
 	/* As after "echo $PASSWORD >password.txt" without that variable. */
 	if (is_blank(c))
 		add_blank_secret(w, o ?: kept_secret(w, c));
-	if (o != NULL && o->rotated_after != 0 && was_replaced(w->v.state, o, &c->data))
+	if (o != NULL && o->rotated_after != 0 &&
+	    was_replaced(w->v.state, o, &c->data))
 		impact_add(w, IMPACT_REFUSED, o->spec.name,
 			   "secret %s would get back a value that \"swarm "
 			   "secret update\" has replaced; update or delete its "

@@ -185,6 +185,26 @@ discard_formers(struct world *w, const struct point *p)
 	}
 }
 
+/* The point of a removed stack's next deployment has its last version. */
+static const char *
+specs_at(struct world *w, const struct point *p)
+{
+	owned(buf_fini) struct buf text = { 0 };
+
+	if (p->origin != POINT_BEFORE_DEPLOY || !str_empty(w->points->specs))
+		return w->points->specs;
+	for (size_t i = 0; i < data_service_count; i++)
+		for (uint32_t k = 0; k < p->state.services.count; k++) {
+			const struct service_spec *spec =
+				&p->state.services.v[k].spec;
+
+			if (str_eq(spec->name, data_services[i].name))
+				model_json_write(&service_spec_type, spec,
+						 &text);
+		}
+	return data_keep(w, buf_cstr(&text));
+}
+
 static void
 point_changed(struct world *w, const struct point *x, const struct point *y)
 {
@@ -201,7 +221,7 @@ point_changed(struct world *w, const struct point *x, const struct point *y)
 	if (x == NULL && y != NULL)
 		*array_push(&w->points->points,
 			    &w->arena) = (struct point_record){
-			data_keep(w, y->head.id), .specs = w->points->specs,
+			data_keep(w, y->head.id), .specs = specs_at(w, y),
 			.racing_specs = w->us - w->points->changed_us < US_PER_S
 						? w->points->earlier_specs
 						: NULL
@@ -227,6 +247,7 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 	for (size_t i = 0; specs != NULL && i < all->count; i++) {
 		const struct change *c = &all->v[i];
 		const struct fill *x = c->before, *y = c->after;
+		const struct stack_entry *e = c->after;
 
 		has_entry |= c->type == OBJECT_ENTRY && c->before == NULL;
 		if (c->type == OBJECT_POINT)
@@ -234,9 +255,8 @@ point_check_changes(struct host *h, uint64_t index, const struct changes *all)
 		if (c->type == OBJECT_DRILL)
 			point_check_drill(w, node_state(h->node), c);
 		if (c->type == OBJECT_ENTRY && c->before == NULL &&
-		    str_eq(((const struct stack_entry *)c->after)->stack,
-			   POINT_STACK))
-			entry_added(w, c->after, specs);
+		    str_eq(e->stack, POINT_STACK) && e->number > 0)
+			entry_added(w, e, specs);
 		if (c->type != OBJECT_FILL || y == NULL)
 			continue;
 		world_trace(w, "fill %.5s: %s %s", y->head.id,

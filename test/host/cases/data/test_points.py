@@ -47,6 +47,22 @@ def test_a_stack_returns_to_a_point_and_that_can_be_undone():
         s.has_only("shop_files", "shop_rows")
 
 
+def test_a_new_version_after_a_removal_gets_a_point():
+    with Cluster(1) as c:
+        s = Shop(c)
+        s.version(1, labels=ON_DEPLOY)
+        s.write("good")
+        s.m.swarm("stack", "rm", "shop")
+        s.version(1, labels=ON_DEPLOY)
+        check(not s.points(), "the same version got a point")
+        s.m.swarm("stack", "rm", "shop")
+        s.version(2, key="new", labels=ON_DEPLOY)
+        s.write("ruined")
+        s.back()
+        s.expect("good", 1)
+        check(s.sh("shop_web", "cat /run/secrets/key") == "old", "the secret stays new")
+
+
 @of_stack_deploy
 def test_repeating_a_bad_deployment_keeps_the_point_from_before_it():
     """stack deploy leaves a failed deployment as it is."""

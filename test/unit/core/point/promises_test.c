@@ -1,5 +1,6 @@
 /* promises_test.c - what "swarm status" promises of standbys and restore points
  * is delivered, or its end is a problem or a refusal. */
+#include "core/manager/remains.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/protocol/volume/protection.h"
@@ -519,6 +520,106 @@ T(a_deployment_waits_for_a_job_that_prevents_its_point)
 	SAYS(&s, "\"Verdict\":\"waits\"");
 	shop_run(&s);
 	shop_do(&s, DEPLOY, blog(&s, 3));
+}
+
+/* Returns the newest point of blog, or NULL. */
+static const struct point *
+newest_point(struct shop *s)
+{
+	const struct points all = take_list(s->c.state, "blog", &s->arena);
+
+	return all.count > 0 ? all.v[all.count - 1] : NULL;
+}
+
+static void
+deploy_as_docker(struct shop *s, int version)
+{
+	shop_do(s, "POST /services/create",
+		spec_of(s, LEVEL("true"), ROWS, version));
+}
+
+static void
+deploy_as_swarm(struct shop *s, int version)
+{
+	shop_do(s, DEPLOY, blog(s, version));
+}
+
+T(a_new_version_after_a_removal_can_be_undone_with_its_data)
+{
+	static const struct {
+		const char *removal;
+		void (*deploy)(struct shop *s, int version);
+	} rows[] = {
+		{ "DELETE /stacks/blog", deploy_as_swarm },
+		{ "DELETE /services/blog_db", deploy_as_docker },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(shop_close) struct shop s;
+		uint64_t epoch;
+
+		T_ROW(rows[i].removal);
+		shop_open(&s);
+		rows[i].deploy(&s, 1);
+		OK(newest_point(&s) == NULL);
+		shop_do(&s, rows[i].removal, NULL);
+		rows[i].deploy(&s, 2);
+		OK(newest_point(&s) != NULL);
+		EQ(newest_point(&s)->snapshots.count, 1);
+		OK(is_promised(&s, "swarm rollback --with-data"));
+		OK(remains_of(s.c.state, "blog") == NULL);
+		epoch = shop_volume(&s, "rows")->epoch;
+		shop_do(&s, "POST /stacks/blog/restore", NULL);
+		EQ_STR(version_of(&s), "V=1");
+		OK(shop_volume(&s, "rows")->epoch > epoch);
+	}
+}
+
+T(a_point_without_the_removed_version_restores_the_data)
+{
+	owned(shop_close) struct shop s;
+	uint64_t epoch;
+
+	shop_open(&s);
+	shop_do(&s, DEPLOY, blog_with(&s, LEVEL("false"), ROWS, 1));
+	shop_do(&s, "DELETE /stacks/blog", NULL);
+	shop_do(&s, DEPLOY "?snapshot=1",
+		blog_with(&s, LEVEL("false"), ROWS, 2));
+	EQ(shop_ask(&s, "POST /stacks/blog/restore", NULL), 404);
+	epoch = shop_volume(&s, "rows")->epoch;
+	shop_do(&s, "POST /stacks/blog/restore?to=0.1", NULL);
+	OK(db_of(&s) == NULL);
+	OK(shop_volume(&s, "rows")->epoch > epoch);
+	OK(fill_of(s.c.state, "blog") == NULL);
+	shop_do(&s, DEPLOY, blog(&s, 1));
+}
+
+T(a_removal_does_not_bypass_the_refusal)
+{
+	owned(shop_close) struct shop s;
+
+	open_blog(&s, LEVEL("true"));
+	shop_do(&s, "DELETE /stacks/blog", NULL);
+	fill_home(&s);
+	EQ(shop_ask(&s, DEPLOY, blog(&s, 3)), 409);
+	SAYS(&s, "--accept data:restore-point");
+}
+
+T(the_point_has_the_data_of_a_service_that_is_created_again)
+{
+	static const char *const web =
+		"{\"Spec\":{\"Name\":\"blog_web\",\"Labels\":{\"" STACK_LABEL
+		"\":\"blog\"," LEVEL(
+			"true") "},\"TaskTemplate\":{"
+				"\"ContainerSpec\":{\"Image\":\"x\"}}}}";
+	owned(shop_close) struct shop s;
+
+	open_blog(&s, LEVEL("true"));
+	shop_do(&s, DEPLOY, arena_printf(&s.arena, STACK("blog", "%s"), web));
+	shop_do(&s, "DELETE /services/blog_db", NULL);
+	shop_do(&s, DEPLOY, blog(&s, 3));
+	EQ(newest_point(&s)->entry + 1, history_newest(s.c.state, "blog"));
+	EQ_STR(newest_point(&s)->snapshots.v[0].name, "rows");
 }
 
 /* ---- promotions ---------------------------------------------------------- */
