@@ -15,7 +15,6 @@
 #include "core/model/net_item.h"
 #include "core/base/hash.h"
 #include "core/model/stack/behavior.h"
-#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 
 #define USUAL_RANGE 250 /* addresses; see give_usual_vip() */
@@ -302,26 +301,30 @@ give_vip(struct fit *f, const struct network *n, struct pool *pool,
 	return NULL;
 }
 
-/* A proxy of another stack may remember an address through "swarm down" and
- * "up". So it follows from the service's name, unless it is taken. Returns NULL
- * then. It is in the upper half of the first /24, which tasks reach last. */
+/* A proxy such as nginx remembers an address while its service is removed and
+ * created again. So the search for a free address begins at one that follows
+ * from the service's name. It covers the upper half of the first /24, which
+ * tasks reach last. Returns NULL if that range is full. */
 static const char *
 give_usual_vip(struct fit *f, struct pool *pool)
 {
 	const char *name = f->s->spec.name;
+	const uint64_t hash = hash_add(HASH_BEGIN, name, strlen(name));
 	const uint32_t half =
 		(uint32_t)min_u64(pool->numbers.count, USUAL_RANGE) / 2;
-	const uint32_t usual =
-		pool->numbers.first + half +
-		(uint32_t)(hash_add(HASH_BEGIN, name, strlen(name)) %
-			   max_u64(half, 1));
 
 	if (pool->ingress ||
-	    !behavior_has(&f->s->spec.labels, BEHAVIOR_HAS_STABLE_VIP) ||
-	    ledger_is_requested(&f->m->ledger, pool, usual) ||
-	    !ledger_give_at(&f->m->ledger, pool, usual))
+	    !behavior_has(&f->s->spec.labels, BEHAVIOR_HAS_STABLE_VIP))
 		return NULL;
-	return pool_text(pool, usual, &f->p->arena);
+	for (uint32_t i = 0; i < half; i++) {
+		const uint32_t address = pool->numbers.first + half +
+					 (uint32_t)((hash % half + i) % half);
+
+		if (!ledger_is_requested(&f->m->ledger, pool, address) &&
+		    ledger_give_at(&f->m->ledger, pool, address))
+			return pool_text(pool, address, &f->p->arena);
+	}
+	return NULL;
 }
 
 /* fixed is the address that the spec asks for, or NULL. */
@@ -343,8 +346,7 @@ fit_vip(struct fit *f, const struct network *n, const char *fixed)
 	if (ip_parse(fixed, &ip) && ip_is_v4(&ip))
 		requested = ip_v4(&ip);
 	addr = kept_vip(f, pool, requested);
-	if (addr == NULL && requested == 0 &&
-	    !str_eq(kvs_get(&n->labels, STACK_LABEL), service_stack(f->s)))
+	if (addr == NULL && requested == 0)
 		addr = give_usual_vip(f, pool);
 	if (addr == NULL)
 		addr = give_vip(f, n, pool, requested);

@@ -157,7 +157,7 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 		"files outside of volumes",
 		"they are deleted with their container",
 		"they stay recoverable for a week" },
-	[BEHAVIOR_HAS_STABLE_VIP] = { IF_PROTECTED, "removed services",
+	[BEHAVIOR_HAS_STABLE_VIP] = { COMPOSE_OR_PROTECTED, "virtual IPs",
 		"a service gets the next free virtual IP",
 		"its name determines its virtual IP, if that is free" },
 	[BEHAVIOR_REFUSES_RISKS] = { IF_PROTECTED, "risky changes",

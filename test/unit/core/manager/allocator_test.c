@@ -1,4 +1,5 @@
 /* allocator_test.c - allocation of subnets, addresses, ports and VXLAN IDs. */
+#include "core/model/compose_names.h"
 #include "test/unit/core/manager/networks.h"
 
 /* ---- networks --------------------------------------------------------- */
@@ -528,6 +529,45 @@ T(two_services_can_exchange_their_ports)
 	ct_service_put(&c, b);
 	EQ(ct_service(&c, "a")->endpoint.ports.v[0].published_port, 90);
 	EQ(ct_service(&c, "b")->endpoint.ports.v[0].published_port, 80);
+	nt_check(c.state);
+	ct_fini(&c);
+}
+
+static void
+put_project_service(struct cluster_test *c, const char *name)
+{
+	struct service *s = ct_service_new(name, 1);
+	struct arena *a = object_arena(s);
+
+	s->spec.labels =
+		kvs_with(&s->spec.labels, a, STACK_MEANING_LABEL, "compose");
+	nt_join(s, "a");
+	ct_service_put(c, s);
+	ct_work(c);
+}
+
+/* So many names share some of their first choices. */
+T(a_service_of_a_project_returns_under_its_virtual_address)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *names[30];
+	struct cluster_test c;
+
+	nt_init(&c, 1);
+	nt_network_put(&c, nt_network_new("a", NULL));
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		names[i] = arena_printf(&a, "s%zu", i * i);
+		put_project_service(&c, names[i]);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *was = arena_strdup(&a, nt_vip(&c, names[i], "a"));
+
+		OK(was[0] != '\0');
+		ct_delete(&c, OBJECT_SERVICE, names[i]);
+		ct_work(&c);
+		put_project_service(&c, names[i]);
+		EQ_STR(nt_vip(&c, names[i], "a"), was);
+	}
 	nt_check(c.state);
 	ct_fini(&c);
 }
