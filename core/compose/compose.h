@@ -115,6 +115,24 @@ int compose_load(const struct compose_input *in, struct arena *a,
 int compose_routes_from_labels(struct doc *d, struct arena *a,
 			       struct strings *notices, struct err *e);
 
+/* Returns the complete names of the services that have such labels, and no
+ * x-routes yet. The next two functions take them as services. */
+struct strings compose_convertible_services(const struct doc *d,
+					    const char *stack, struct arena *a);
+/* Records the conversion in the services that have got routes. */
+void compose_mark_converted_routes(struct stack *s,
+				   const struct strings *services,
+				   struct arena *a);
+/* Without a conversion: fails if one of the services would lose its routes. A
+ * release before 0.8.0 may have converted them, and left no record. */
+int compose_check_keeps_routes(const struct stack *s,
+			       const struct strings *services,
+			       const struct service_list *deployed,
+			       struct err *e);
+/* Returns whether a service has that record, so the labels must be converted
+ * again. */
+bool compose_has_converted_routes(const struct service_list *deployed);
+
 /* Makes the stack's objects from what compose_load() returned. */
 int compose_convert(const struct compose_input *in, const struct doc *d,
 		    struct arena *a, struct stack *ret, struct strings *notices,

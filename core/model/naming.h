@@ -49,6 +49,8 @@ const char *network_name_on(const char *node_id, const char *name,
 /* Forms of x-routes and x-allow: see core/compose/label_forms.h. */
 #define LABEL_ROUTES "swarm.routes"
 #define LABEL_ALLOW "swarm.allow" /* with ".PORT" */
+/* The routes were converted from the labels for another proxy. */
+#define LABEL_ROUTES_FROM_LABELS "swarm.routes-from-labels"
 /* The folder of the compose file, and the ID of the node that has it. */
 #define LABEL_PROJECT_FOLDER "swarm.project.folder"
 #define LABEL_PROJECT_NODE "swarm.project.node"

@@ -209,6 +209,10 @@
 	ROW(LABEL_ROUTES, NULL, TEXT, NULL, \
 	    "The service's routes, in the format of x-routes in a compose " \
 	    "file"), \
+	ROW(LABEL_ROUTES_FROM_LABELS, NULL, TEXT, NULL, \
+	    "Set by swarm on a service whose routes come from Traefik or " \
+	    "Caddy labels; later deployments of its stack convert such " \
+	    "labels, too"), \
 	ROW(LABEL_CERTS, NULL, TEXT, NULL, \
 	    "Comma-separated host names whose certificates are provided to " \
 	    "the tasks", \

@@ -169,8 +169,7 @@ read_label(const struct doc *service, const struct doc *d, struct arena *a)
 	return l;
 }
 
-/* Returns none if the service is hidden from Traefik. */
-static struct labels
+struct labels
 labels_of(const struct doc *service, struct arena *a)
 {
 	const struct doc *lists[] = { doc_get(doc_get(service, "deploy"),

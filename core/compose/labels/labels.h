@@ -28,6 +28,9 @@ struct translation {
 	const struct label *from; /* new values get this label's location */
 };
 
+/* Returns a service's labels for Traefik and Caddy, or none if the service is
+ * hidden from Traefik. */
+struct labels labels_of(const struct doc *service, struct arena *a);
 /* Returns the labels whose keys begin with a prefix; the rest is their option.
  */
 struct labels labels_below(struct translation *t, struct labels of,

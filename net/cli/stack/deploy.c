@@ -268,6 +268,9 @@ attempt(struct cli *cli, struct submission *s,
 			?: stack_check_name(f->stack.name, e);
 
 	s->files = f;
+	if (r == 0)
+		r = compose_check_keeps_routes(&f->stack, &f->unconverted,
+					       &f->in.project->deployed, e);
 	if (r == 0 && earlier != NULL && o->builds)
 		builds = !reuse_builds(earlier, f, &s->arena);
 	r = r ?: stack_prepare_images(cli, builds, f, &s->arena, e);

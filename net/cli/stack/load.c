@@ -501,6 +501,29 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
 	return r == 0 && o->edit_stack != NULL ? o->edit_stack(o, f, a, e) : r;
 }
 
+static int
+convert_with_routes(struct stack_files *f, struct arena *a,
+		    struct strings *notices, struct err *e)
+{
+	const struct stack_options *o = f->options;
+	const struct compose_project *own = f->in.project;
+	const struct strings convertible =
+		compose_convertible_services(f->doc, str_or(own->name, ""), a);
+	const bool is_remembered = !o->only_loads && !o->is_offline &&
+				   compose_has_converted_routes(&own->deployed);
+	int r;
+
+	if (!o->routes_from_labels && !is_remembered) {
+		f->unconverted = convertible;
+		return convert(f, a, notices, e);
+	}
+	r = compose_routes_from_labels(f->doc, a, notices, e)
+		    ?: convert(f, a, notices, e);
+	if (r == 0)
+		compose_mark_converted_routes(&f->stack, &convertible, a);
+	return r;
+}
+
 int
 stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 	   struct stack_files *ret, struct err *e)
@@ -518,10 +541,8 @@ stack_read(struct cli *cli, const struct stack_options *o, struct arena *a,
 	if (r == 0)
 		r = compose_load(in, a, &ret->doc, &notices, e)
 			    ?: check_named(ret, e);
-	if (r == 0 && o->routes_from_labels)
-		r = compose_routes_from_labels(ret->doc, a, &notices, e);
 	if (r == 0)
-		r = convert(ret, a, &notices, e);
+		r = convert_with_routes(ret, a, &notices, e);
 	if (ret->archive.tree == NULL && deploys)
 		ret->stack.origin = in->project->origin;
 	ret->base = base_of(in->ctx, ret->stack.name);

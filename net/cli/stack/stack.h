@@ -149,6 +149,8 @@ struct stack_files {
 	/* The cluster's notes on the stack's images, during stack_pin_images().
 	 */
 	const struct json_t *image_notes;
+	/* The services whose labels for another proxy were left alone. */
+	struct strings unconverted;
 };
 
 /* Reads the compose files that the options name, or else those of the project

@@ -47,6 +47,25 @@ def test_routes_from_labels_keep_their_guards():
         routes.wait_status(m, URL, 403, login)
 
 
+def test_a_stack_keeps_its_converted_routes():
+    def urls():
+        return m.swarm("route", "ls", "-q").split()
+
+    with Cluster(managers=1) as c:
+        m = routes.prepare(c)
+        deploy(m, LABELS, "--routes-from-labels")
+        m.deploy("s", stdin=LABELS.replace("shop.test", "new.test").encode())
+        check(urls() == ["https://new.test"], urls())
+        # As after a conversion by 0.7.0.
+        m.swarm("service", "update", "--label-rm", "swarm.routes-from-labels", "s_web")
+        check_in("would lose its route for new.test",
+                 m.deploy("s", stdin=LABELS.encode(), ok=False))
+        check(urls() == ["https://new.test"], urls())
+        m.deploy("s", stdin=(LABELS + "    x-routes: []\n").encode())
+        m.deploy("s", stdin=LABELS.encode())
+        check(not urls(), urls())
+
+
 @long
 def test_traefik_loses_no_request_in_an_update_or_a_renewal():
     def answers():
