@@ -17,7 +17,8 @@ TYPE(checks_report, "ChecksReport",
 	BOOL(is_stuck, "IsStuck", 4, 0),
 	STRINGS(open_nodes, "OpenNodes", 5, 0),
 	STRINGS(closed_nodes, "ClosedNodes", 6, 0),
-	LIST(exposed, "Exposed", 7, 0, exposed_port));
+	LIST(exposed, "Exposed", 7, 0, exposed_port),
+	PTR(claims, "Claims", 8, 0, port_claims));
 #undef THIS
 /* clang-format on */
 
@@ -82,7 +83,8 @@ report_is_valid(const void *report)
 	const struct checks_report *r = report;
 
 	if (r->verdicts.count > CHECKS_MAX || r->wall_ns < 0 ||
-	    r->exposed.count > HOST_CHECK_PORTS_MAX)
+	    r->exposed.count > HOST_CHECK_PORTS_MAX ||
+	    (r->claims != NULL && !port_claims_are_valid(r->claims)))
 		return false;
 	for (uint32_t i = 0; i < r->verdicts.count; i++)
 		if (!verdict_is_valid(r, &r->verdicts.v[i]))
@@ -177,6 +179,7 @@ const struct feature checks_feature = {
 	.orders = &checks_orders_type,
 	.report = &checks_report_type,
 	.report_is_valid = report_is_valid,
+	.check_deployed = claimed_check_deployed,
 	.problems = checks_problems,
 	.promises = checks_promises,
 };

@@ -24,6 +24,15 @@ bool checks_are_urgent(const struct feature_node *n);
 const char *checks_why_unfit(const struct feature_node *n);
 bool checks_refuse_visitors(const struct feature_node *n);
 
+/* ---- for the driver ------------------------------------------------------ */
+
+struct host_port;
+/* Returns the claims for the ports that the host has tried to open, in a. whys
+ * has the failure of each port, or NULL. */
+struct port_claims checks_claims_of(const struct host_port *ports,
+				    const char *const *whys, size_t count,
+				    struct arena *a);
+
 /* ---- on the leader ------------------------------------------------------- */
 
 /* Returns when the node's ports last answered from outside, or 0. */

@@ -27,6 +27,7 @@ struct checks_report {
 	bool is_stuck;	      /* a run of the checks does not end */
 	struct strings open_nodes, closed_nodes; /* of the down nodes */
 	struct exposed_ports exposed;
+	struct port_claims *claims; /* NULL: they are not known */
 };
 extern const struct type checks_report_type;
 
@@ -106,6 +107,12 @@ void exposed_choose(const struct feature_node *n, struct host_check_order *o);
 /* r may be NULL. */
 enum port_verdict exposed_verdict(const struct checks_report *r, uint16_t port,
 				  int protocol);
+
+/* ---- claimed.c: ports that another program is using ---------------------- */
+
+struct objection claimed_check_deployed(const struct control_env *env,
+					struct object_span services,
+					struct arena *a);
 
 /* ---- visitors.c: judges the connections of real visitors ----------------- */
 

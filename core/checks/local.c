@@ -54,6 +54,9 @@ struct node_checks {
 	struct arena exposed_arena;
 	struct exposed_ports exposed; /* of the last result */
 
+	struct arena claims_arena;
+	struct port_claims *claims;
+
 	struct arena report_arena;
 	struct strings open_nodes, closed_nodes;
 	bool has_news;
@@ -469,12 +472,28 @@ take_exposed(struct node_checks *self, const struct host_check_result *r)
 }
 
 static void
+take_claims(struct node_checks *self, const struct port_claims *claims)
+{
+	if (self->claims != NULL &&
+	    model_equal(&port_claims_type, claims, self->claims))
+		return;
+	self->has_news = true;
+	arena_fini(&self->claims_arena);
+	self->claims =
+		model_dup(&port_claims_type, claims, &self->claims_arena);
+}
+
+static void
 checks_take_result(struct feature_node *n, const void *event)
 {
 	const struct host_check_result *r = event;
 	struct node_checks *self = n->self;
 	struct check_verdict failure;
 
+	if (r->claims != NULL) {
+		take_claims(self, r->claims);
+		return;
+	}
 	if (!self->runs || r->nonce != self->order.nonce)
 		return;
 	if (r->is_listening) {
@@ -622,6 +641,7 @@ checks_make_report(struct feature_node *n)
 		.open_nodes = self->open_nodes,
 		.closed_nodes = self->closed_nodes,
 		.exposed = self->exposed,
+		.claims = self->claims,
 	};
 
 	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++) {
@@ -656,6 +676,7 @@ checks_fini(void *part)
 		arena_fini(&check_of(self, k)->arena);
 	arena_fini(&self->run_arena);
 	arena_fini(&self->exposed_arena);
+	arena_fini(&self->claims_arena);
 	arena_fini(&self->report_arena);
 }
 

@@ -10,6 +10,7 @@
 #include "core/model/naming.h"
 #include "core/model/point.h"
 #include "core/model/proxy/route.h"
+#include "core/model/port.h"
 #include "core/model/status.h"
 #include "core/state/tags.h"
 
@@ -90,7 +91,7 @@ static const char *
 availability_of(const struct control *c, const char *stack)
 {
 	const struct state *state = c->env->state;
-	LIST_OF(const void *) routed = { 0 };
+	LIST_OF(const void *) served = { 0 };
 	struct name_list down = { 0 };
 	bool is_closed = false, is_any_up = false, returns = true;
 	struct objection o;
@@ -98,8 +99,8 @@ availability_of(const struct control *c, const char *stack)
 	tags_each (struct service, s, state, SERVICES_OF_STACK, stack) {
 		const enum presence p = presence_of(state, s);
 
-		if (s->stopped_at == 0 && routes_of(s->spec.endpoint).count > 0)
-			*array_push(&routed, c->a) = s;
+		if (s->stopped_at == 0 && endpoint_has_ports(s->spec.endpoint))
+			*array_push(&served, c->a) = s;
 		is_any_up |= p == PRESENT && s->job == NULL;
 		if (p == PRESENT)
 			continue;
@@ -115,7 +116,7 @@ availability_of(const struct control *c, const char *stack)
 			returns ? " The previous version is starting again."
 				: "");
 	o = verdict_objection(
-		c->env, (struct object_span){ routed.v, routed.count }, c->a);
+		c->env, (struct object_span){ served.v, served.count }, c->a);
 	return o.weight != 0
 		       ? arena_printf(c->a,
 				      "All services of %s are running, but %s",
@@ -234,6 +235,27 @@ pause_for(const struct deployment *d)
 	return tasks > FEW_TASKS ? SLOW_LOOK_MS : LOOK_MS;
 }
 
+/* A deployment that changes nothing has no record, so its client asks. */
+static void
+add_faults(const struct control *c, struct deployment *d)
+{
+	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK,
+		   c->r->target) {
+		const void *one = s;
+		struct objection o;
+
+		if (s->stopped_at != 0 || s->endpoint.ports.count == 0)
+			continue;
+		o = verdict_objection(c->env, (struct object_span){ &one, 1 },
+				      c->a);
+		if (o.weight == OBJECTION_FAILS)
+			*array_push(&d->faults, c->a) =
+				(struct service_progress){ s->head.id,
+							   s->spec.name,
+							   .detail = o.text };
+	}
+}
+
 void
 progress_request(struct control *c)
 {
@@ -252,6 +274,8 @@ progress_request(struct control *c)
 	if (e != NULL) {
 		d = describe(c, e);
 		d.digest = digest_of(&d, c->r->params.brief, c->a);
+	} else {
+		add_faults(c, &d);
 	}
 	d.newest = history_newest(c->env->state, c->r->target);
 	if (e != NULL && str_eq(d.digest, c->r->params.since))

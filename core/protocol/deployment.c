@@ -33,6 +33,7 @@ TYPE(deployment, "Deployment",
 	STRING(answer, "Answer", 10, OMIT),
 	PTR(failure, "Failure", 11, OMIT, entry_failure),
 	STRING(availability, "Availability", 12, OMIT),
-	STRING(way_back, "WayBack", 13, OMIT));
+	STRING(way_back, "WayBack", 13, OMIT),
+	LIST(faults, "Faults", 14, OMIT, service_progress));
 #undef THIS
 /* clang-format on */

@@ -51,6 +51,9 @@ struct deployment {
 	const char *availability;
 	/* While it is running: how to roll back, if that is possible. */
 	const char *way_back;
+	/* Without a record: the services with published ports that would fail a
+	 * deployment now. Only id, name and detail are set. */
+	LIST_OF(struct service_progress) faults;
 };
 
 extern const struct type deployment_type;

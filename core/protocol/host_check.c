@@ -94,7 +94,8 @@ TYPE(host_check_result, "HostCheckResult",
 	STRINGS(open_hosts, "OpenHosts", 8, 0),
 	LIST(stopped, "Stopped", 9, 0, checked_program),
 	LIST(visits, "Visits", 10, 0, visit),
-	LIST(exposed, "Exposed", 11, 0, exposed_port));
+	LIST(exposed, "Exposed", 11, 0, exposed_port),
+	PTR(claims, "Claims", 12, 0, port_claims));
 #undef THIS
 /* clang-format on */
 

@@ -11,6 +11,7 @@
 #define CORE_PROTOCOL_HOST_CHECK_H
 
 #include "core/protocol/finding.h"
+#include "core/protocol/port_claims.h"
 
 #define HOST_CHECK_PORTS_MAX 64
 #define HOST_CHECK_HOSTS_MAX 64
@@ -117,6 +118,9 @@ struct host_check_result {
 	LIST_OF(struct checked_program) stopped;
 	LIST_OF(struct visit) visits; /* the first ones */
 	struct exposed_ports exposed;
+	/* If set, this is no run's result, and has nothing else. The driver
+	 * sends it whenever it has tried to open the published ports. */
+	struct port_claims *claims;
 };
 
 extern const struct type host_check_order_type, host_check_result_type;

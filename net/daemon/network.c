@@ -7,6 +7,7 @@
 #include <limits.h>
 
 #include "core/base/str.h"
+#include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/protocol/api_event.h"
 #include "core/protocol/host_check.h"
@@ -35,6 +36,7 @@ struct network_io {
 	 * locked. */
 	struct strings refused;
 	struct arena refused_arena;
+	const char **whys; /* for each of the ports, or NULL; in that arena */
 };
 
 /* ---- from other threads ------------------------------------------------- */
@@ -140,10 +142,24 @@ on_port_refused(void *ctx, const struct host_port *p, const char *why)
 		(void)mailbox_lock(&d->mailbox);
 		strings_add(&d->network->refused, &d->network->refused_arena,
 			    why);
+		d->network->whys[p - d->network->ports] =
+			arena_strdup(&d->network->refused_arena, why);
 		mailbox_unlock(&d->mailbox);
 		return;
 	}
 	inbox_add(&d->inbox, EVENT_RUNNER, .report = &report);
+}
+
+static void
+report_claims(struct daemon *d)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct port_claims claims =
+		checks_claims_of(d->network->ports, d->network->whys,
+				 d->network->port_count, &a);
+	const struct host_check_result result = { .claims = &claims };
+
+	inbox_add(&d->inbox, EVENT_HOST_CHECK, .host_check = &result);
 }
 
 static void
@@ -154,11 +170,16 @@ take_ports(void *ctx)
 	(void)mailbox_lock(&d->mailbox);
 	arena_fini(&d->network->refused_arena);
 	d->network->refused = (struct strings){ 0 };
+	d->network->whys =
+		arena_array(&d->network->refused_arena, d->network->port_count,
+			    sizeof(*d->network->whys));
 	mailbox_unlock(&d->mailbox);
 	egress_ports(d->egress, d->network->ports, d->network->port_count,
 		     on_port_refused, d);
 	relay_ports(d->network->relay, d->network->ports,
 		    d->network->port_count);
+	report_claims(d);
+	egress_watch_ports(d->network->egress_watch);
 }
 
 /* From now on, its volumes are looked at more often. */

@@ -107,6 +107,9 @@ struct egress_watching {
  * and periodically. */
 int egress_watch(const struct egress_watching *c, struct egress_watch **ret,
 		 struct err *e);
+/* Call it after egress_ports(), so that a missing port is soon tried again. w
+ * may be NULL. */
+void egress_watch_ports(struct egress_watch *w);
 void egress_watch_close(struct egress_watch *w); /* w may be NULL */
 
 /* For the shim, which prepares a task's network; these need no struct

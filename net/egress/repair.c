@@ -319,6 +319,16 @@ egress_watch(const struct egress_watching *c, struct egress_watch **ret,
 }
 
 void
+egress_watch_ports(struct egress_watch *w)
+{
+	if (w == NULL || w->c.egress->lost_count == 0 ||
+	    w->period.repeat <= RETRY_S)
+		return;
+	w->period.repeat = RETRY_S;
+	ev_timer_again(w->c.loop, &w->period);
+}
+
+void
 egress_watch_close(struct egress_watch *w)
 {
 	if (w == NULL)

@@ -72,12 +72,19 @@ progress_path(struct cli *cli, const char *stack)
 			    cli_escape(cli, stack));
 }
 
+int
+follow_ask_stack(struct cli *cli, const char *stack, struct deployment *ret,
+		 struct err *e)
+{
+	return ask(cli, progress_path(cli, stack), ret, e);
+}
+
 struct opt_u64
 follow_ask_newest(struct cli *cli, const char *stack)
 {
 	struct deployment d = { 0 };
 	struct err ignored;
-	const int r = ask(cli, progress_path(cli, stack), &d, &ignored);
+	const int r = follow_ask_stack(cli, stack, &d, &ignored);
 
 	return (struct opt_u64){ r == 0, d.newest };
 }

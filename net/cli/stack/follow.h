@@ -3,12 +3,16 @@
 #ifndef NET_CLI_STACK_FOLLOW_H
 #define NET_CLI_STACK_FOLLOW_H
 
+#include "core/protocol/deployment.h"
 #include "core/protocol/stack.h"
 #include "net/cli/command.h"
 
 /* Asks for the number of the stack's newest entry. It is not set if the request
  * fails. */
 struct opt_u64 follow_ask_newest(struct cli *cli, const char *stack);
+/* Asks for the stack's state, without a record. */
+int follow_ask_stack(struct cli *cli, const char *stack, struct deployment *ret,
+		     struct err *e);
 /* Returns path with the parameters that let the leader queue the request. */
 const char *follow_allow_queue(struct cli *cli, int64_t timeout_ns,
 			       const char *path);

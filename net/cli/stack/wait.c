@@ -27,6 +27,8 @@
 #define PASSING_NS NS_PER_S
 /* The progress of a pull is an "error" that changes all the time. */
 #define SAY_AGAIN_NS (10 * NS_PER_S)
+/* A host tries a port that was in use again every second. */
+#define FAULT_NS (3 * NS_PER_S)
 #define ID_SHOWN 12 /* characters, as in ps */
 
 struct member {
@@ -57,6 +59,7 @@ struct stack_watch {
 	uint32_t count;
 	struct route_wait routes;
 	struct image_wait images;
+	int64_t fault_since; /* see poll_faults() */
 	bool show;
 	bool is_start; /* no spec was changed, and no service may be stopped */
 	bool is_up;    /* its summary has the routes */
@@ -467,6 +470,35 @@ poll_images(struct stack_watch *w, struct err *e)
 	return image_wait_poll(&w->images, &w->wait, &ids, e);
 }
 
+static bool
+have_ports(const struct service_list *services)
+{
+	for (uint32_t i = 0; i < services->count; i++)
+		if (services->v[i].endpoint.ports.count > 0)
+			return true;
+	return false;
+}
+
+/* Fails if another program is using a port of the services. */
+static int
+poll_faults(struct stack_watch *w, struct err *e)
+{
+	struct deployment d = { 0 };
+	const char *why = NULL;
+	const int r = follow_ask_stack(w->wait.cli, w->name, &d, e);
+
+	for (uint32_t i = 0; r == 0 && i < d.faults.count; i++)
+		for (uint32_t k = 0; k < w->count; k++)
+			if (str_eq(w->v[k].id, d.faults.v[i].id))
+				why = d.faults.v[i].detail;
+	if (why == NULL)
+		return r < 0 ? r : CLI_OK;
+	w->fault_since = w->fault_since ?: w->wait.now_ns;
+	return w->wait.now_ns - w->fault_since < FAULT_NS
+		       ? WAIT_RUNNING
+		       : cli_fail(w->wait.cli, "%s", why);
+}
+
 static int
 poll_stack(struct wait *wait, struct err *e)
 {
@@ -507,6 +539,8 @@ poll_stack(struct wait *wait, struct err *e)
 		r = poll_images(w, e);
 	if (r == CLI_OK)
 		r = poll_routes(w, &services, e);
+	if (r == CLI_OK && w->deployed != NULL && have_ports(&services))
+		r = poll_faults(w, e);
 	if (r < 0)
 		return r;
 	for (uint32_t i = 0; i < services.count; i++)
