@@ -17,6 +17,10 @@
  * may crash until its database is ready. */
 #define QUICK_SPAN_NS (10 * NS_PER_S)
 
+/* A crash loop has tasks that exist for less than this, including the restart
+ * delay. */
+#define CRASH_LOOP_NS (40 * NS_PER_S)
+
 /* Sorts by slot or node, then newest first. */
 static int
 by_place_and_age(const void *x, const void *y)
@@ -304,6 +308,23 @@ put_replacement_first(struct task *v, uint32_t count)
 		memmove(v + 1, v, i * sizeof(*v));
 		v[0] = t;
 	}
+}
+
+int64_t
+outcome_crash_ns(const struct task *tasks, uint32_t count, int64_t now)
+{
+	int64_t ret = 0;
+
+	for (const struct task *t = tasks; t < tasks + count; t++) {
+		const int64_t life = t->status.timestamp - t->head.created_at;
+
+		if (t->status.state == TASK_FAILED && !t->was_stopped &&
+		    t->job_iteration == NULL && life > ret &&
+		    life < CRASH_LOOP_NS &&
+		    llabs(now - t->status.timestamp) < 2 * CRASH_LOOP_NS)
+			ret = life;
+	}
+	return ret;
 }
 
 void

@@ -37,4 +37,8 @@ struct outcome {
 void outcome_of(const struct service *s, struct task *tasks, uint32_t count,
 		struct arena *a, struct outcome *ret);
 
+/* Returns how long new tasks must run to outlast those that have just crashed,
+ * or 0 if none has. now is the wall time. */
+int64_t outcome_crash_ns(const struct task *tasks, uint32_t count, int64_t now);
+
 #endif

@@ -61,6 +61,9 @@ struct watch {
 	struct service service; /* in the arena of the current poll */
 	const char *id;
 	bool show;
+	/* A restart changes nothing, so the old tasks' crashes still count. */
+	bool awaits_old_tasks;
+	int64_t crash_ns; /* see outcome_crash_ns() */
 	struct progress_clock clock;
 	struct route_wait routes;
 	struct image_wait images;
@@ -112,6 +115,17 @@ headline(const struct progress_view *v, struct arena *a)
 
 /* ---- watching -------------------------------------------------------- */
 
+static void
+note_crashes(struct watch *w, const struct task_list *tasks)
+{
+	struct cli *cli = w->wait.cli;
+	const int64_t ns =
+		outcome_crash_ns(tasks->v, tasks->count, cli->clock_ns(cli));
+
+	if (ns > w->crash_ns)
+		w->crash_ns = ns;
+}
+
 static int
 get_view(struct watch *w, struct arena *a, struct progress_view *v,
 	 struct err *e)
@@ -119,6 +133,12 @@ get_view(struct watch *w, struct arena *a, struct progress_view *v,
 	struct task_list tasks = { 0 };
 	int r = ask_service(w->wait.cli, w->id, a, &w->service, e);
 
+	if (r == 0 && w->awaits_old_tasks) {
+		r = ask_tasks(w->wait.cli, w->id, "", a, &tasks, e);
+		w->awaits_old_tasks = r < 0;
+		if (r == 0)
+			note_crashes(w, &tasks);
+	}
 	if (r == 0)
 		r = ask_tasks(w->wait.cli, w->id,
 			      ",\"_up-to-date\":{\"true\":true}", a, &tasks, e);
@@ -126,7 +146,10 @@ get_view(struct watch *w, struct arena *a, struct progress_view *v,
 		return r;
 	if (w->service.job != NULL) /* its pause is meant for Docker's client */
 		w->service.update_status = NULL;
+	note_crashes(w, &tasks);
 	progress_look(&w->service, &tasks, a, v);
+	if (v->running > 0)
+		v->monitor_ns += w->crash_ns;
 	if (!progress_is_partial(v))
 		return 0;
 	r = ask_tasks(w->wait.cli, w->id, "", a, &tasks, e);
@@ -206,19 +229,24 @@ poll_service(struct wait *wait, struct err *e)
 	return CLI_OK;
 }
 
+static int
+follow(struct cli *cli, struct watch w, int interrupt_status)
+{
+	w.wait = (struct wait){
+		cli, poll_service,
+		.see = arena_printf(&cli->arena, "swarm service ps %s", w.id)
+	};
+	return wait_run(&w.wait, interrupt_status);
+}
+
 int
 progress_wait(struct cli *cli, const char *service_id, enum progress_mode mode,
 	      int interrupt_status)
 {
-	struct watch w = {
-		{ cli, poll_service,
-		  .see = arena_printf(&cli->arena, "swarm service ps %s",
-				      service_id) },
-		.id = service_id,
-		.show = mode == PROGRESS_SHOW,
-	};
-
-	return wait_run(&w.wait, interrupt_status);
+	return follow(cli,
+		      (struct watch){ .id = service_id,
+				      .show = mode == PROGRESS_SHOW },
+		      interrupt_status);
 }
 
 int
@@ -227,8 +255,12 @@ progress_follow(struct cli *cli, const struct parsed *p, const char *service_id,
 {
 	if (flag_bool(p, "detach"))
 		return CLI_OK;
-	return progress_wait(cli, service_id,
-			     flag_bool(p, "quiet") ? PROGRESS_QUIET
-						   : PROGRESS_SHOW,
-			     interrupt_status);
+	return follow(
+		cli,
+		(struct watch){ .id = service_id,
+				.show = !flag_bool(p, "quiet"),
+				.awaits_old_tasks =
+					flag_exists(p, "force", FLAG_BOOL) &&
+					flag_bool(p, "force") },
+		interrupt_status);
 }

@@ -234,6 +234,10 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	v.undone &= !m->undone;
 	if (!m->changed)
 		v.monitor_ns = 0;
+	else if (w->is_start && v.running > 0)
+		v.monitor_ns +=
+			outcome_crash_ns(tasks->v, tasks->count,
+					 w->wait.cli->clock_ns(w->wait.cli));
 	/* With depends_on, tasks get a node only when the others run. */
 	if (kvs_get(&s->spec.labels, STACK_DEPENDS_LABEL) != NULL &&
 	    others_wait(w, m))
