@@ -244,6 +244,16 @@ add_others(const struct parsed *p, json_t *answer)
 		(void)json_array_extend(to, tree_get(answer, "Folders"));
 }
 
+static bool
+is_manager(struct cli *cli)
+{
+	json_auto_t *info = NULL;
+	struct err ignored;
+
+	return cli_get(cli, "/info", &info, &ignored) == 0 &&
+	       tree_bool(info, "Swarm.ControlAvailable");
+}
+
 static int
 cmd_volume_ls(struct cli *cli, const struct parsed *p)
 {
@@ -255,8 +265,13 @@ cmd_volume_ls(struct cli *cli, const struct parsed *p)
 	/* Fails on a host that is not a manager. */
 	bool all = wants_all_nodes(p) &&
 		   cli_get(cli, "/swarm/volumes", &answer, &e) == 0;
-	int rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
+	int rc;
 
+	/* This host's volumes must not pass for those of the cluster. */
+	if (!all && flag_bool(p, "all") && wants_all_nodes(p) &&
+	    is_manager(cli))
+		return cli_fail_err(cli, &e);
+	rc = cli_filters(cli, flag_list(p, "filter"), &filters, &e);
 	if (rc == 0 && !all)
 		rc = cli_get(cli,
 			     cli_path(cli, "/volumes",
