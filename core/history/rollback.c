@@ -153,7 +153,7 @@ owners_to_restore(struct way *w, enum object_type type)
 
 static void
 go_back(struct control *c, const struct stack_state *to,
-	const struct stack_state *only, const char *warning)
+	const struct stack_state *only, struct strings warnings)
 {
 	struct way w = { c, c->r->target, .only = only };
 
@@ -164,13 +164,13 @@ go_back(struct control *c, const struct stack_state *to,
 	c->ret->variables = w.to.variables;
 	add_services(&w);
 	add_newcomers(&w);
-	stack_return(c, &w.undo, warning);
+	stack_return(c, &w.undo, warnings);
 }
 
 void
 rollback_to_state(struct control *c, const struct stack_state *to)
 {
-	go_back(c, to, NULL, NULL);
+	go_back(c, to, NULL, (struct strings){ 0 });
 }
 
 static void
@@ -215,6 +215,35 @@ rollback_except(const struct state *s, const struct stack_state *to,
 
 /* ---- which entry --------------------------------------------------------- */
 
+/* The changes alone do not show which revision was chosen, or that it has
+ * failed. */
+static struct strings
+notes_on(const struct control *c, const struct stack_entry *to,
+	 const char *warning)
+{
+	const uint64_t newest = history_newest(c->env->state, to->stack);
+	struct strings ret = { 0 };
+
+	if (c->r->params.dry_run && to->number != newest)
+		strings_add(&ret, c->a,
+			    arena_printf(c->a,
+					 "This rolls back from revision %llu "
+					 "to revision %llu.",
+					 (unsigned long long)newest,
+					 (unsigned long long)to->number));
+	if (to->result == ENTRY_FAILED)
+		strings_add(
+			&ret, c->a,
+			arena_printf(
+				c->a,
+				"Revision %llu failed, and may fail again: %s",
+				(unsigned long long)to->number,
+				str_or(to->why, "no reason is known")));
+	if (warning != NULL)
+		strings_add(&ret, c->a, warning);
+	return ret;
+}
+
 static void
 return_to_entry(struct control *c, const struct stack_entry *e,
 		const struct stack_state *only, const char *warning)
@@ -238,7 +267,8 @@ return_to_entry(struct control *c, const struct stack_entry *e,
 		r.params.message = arena_printf(c->a, "back to %llu",
 						(unsigned long long)e->number);
 	named.r = &r;
-	go_back(&named, is_newest ? &now : e->state, only, warning);
+	go_back(&named, is_newest ? &now : e->state, only,
+		notes_on(c, e, warning));
 }
 
 static void

@@ -289,7 +289,8 @@ restore_services(struct stack_work *w, const struct stack_undo *u)
 }
 
 void
-stack_return(struct control *c, const struct stack_undo *u, const char *warning)
+stack_return(struct control *c, const struct stack_undo *u,
+	     struct strings warnings)
 {
 	const char *plan = stack_plan(c, u);
 	struct stack want = { 0 };
@@ -299,8 +300,7 @@ stack_return(struct control *c, const struct stack_undo *u, const char *warning)
 		return;
 	stack_begin(&w, c, &want);
 	w.plan = plan;
-	if (warning != NULL)
-		strings_add(&w.warnings, c->a, warning);
+	w.warnings = warnings;
 	remove_new(&w, OBJECT_SERVICE, &u->new_services);
 	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
 	restore_networks(&w, u);

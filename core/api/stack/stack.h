@@ -12,10 +12,10 @@
 const char *stack_of(const struct object *o);
 /* Returns false after a reply if the parameter "message" is too long. */
 bool stack_check_message(struct control *c);
-/* rollback.c: processes c as a request to apply these undo notes. warning may
- * be NULL. */
+/* rollback.c: processes c as a request to apply these undo notes. The answer
+ * has these warnings. */
 void stack_return(struct control *c, const struct stack_undo *u,
-		  const char *warning);
+		  struct strings warnings);
 
 /* How "compose up", which sends the parameter "strict", differs from "stack
  * deploy". */
