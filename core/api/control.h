@@ -69,6 +69,8 @@ struct control_env {
 	int64_t leaderless_since;
 	/* Then, the advice for a host whose address has changed; or NULL. */
 	const char *rejoin_advice;
+	/* Then, the IDs of the nodes that it has no contact with. */
+	struct strings out_of_reach;
 	struct strings heard; /* nodes that are down, but answer gossip */
 	LIST_OF(struct control_clone) clones; /* known to the leader */
 	LIST_OF(struct control_clock) clocks; /* wrong, of nodes that are out */

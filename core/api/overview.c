@@ -16,6 +16,7 @@
 #include "core/base/str.h"
 #include "core/api/control_impl.h"
 #include "core/api/problems/problems.h"
+#include "core/api/problems/standing.h"
 #include "core/api/rights/rights.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
@@ -381,6 +382,25 @@ put_problems(struct overview *o)
 	json_close(&o->w, ']');
 }
 
+/* A service's state changes without its object, so every response has those
+ * that are not "running". */
+static void
+put_states(struct overview *o)
+{
+	const struct control_env *env = o->c->env;
+	const struct survey v = standing_survey(env, o->c->a);
+
+	json_put_open(&o->w, "States", '{');
+	state_each (struct service, s, env->state, OBJECT_SERVICE) {
+		const enum standing x = standing_of(env, &v, s);
+
+		if (x != SERVICE_HEALTHY && x != SERVICE_UNCHECKED &&
+		    is_shown(o, &s->head))
+			json_put_str(&o->w, s->head.id, standing_state(x));
+	}
+	json_close(&o->w, '}');
+}
+
 /* ---- the answer --------------------------------------------------------- */
 
 static void
@@ -403,6 +423,7 @@ control_overview(struct control *c)
 	json_open(&o.w, '{');
 	put_nodes(&o);
 	put_problems(&o);
+	put_states(&o);
 	put_changed(&o, "Services", OBJECT_SERVICE, put_service);
 	put_changed(&o, "Tasks", OBJECT_TASK, put_task);
 	if (c->r->params.known.v + o.fresh != o.count) {

@@ -565,6 +565,7 @@ find_rolled_back(const struct search *s, const void *object,
 				  "its last deployment failed and was rolled "
 				  "back: %s",
 				  e->failure->cause);
+	ret->can_keep = true;
 	ret->remedy = arena_printf(s->a,
 				   "fix the cause and deploy again, or keep "
 				   "this version: swarm stack rollback %s",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/api/problems/problems.h"
+#include "core/api/problems/standing.h"
 #include "core/api/rights/rights.h"
 #include "core/api/volume/volume.h"
 #include "core/base/check.h"
@@ -77,32 +78,10 @@ LOCAL_TYPE(applications, "Applications",
 
 /* ---- services ------------------------------------------------------------ */
 
-/* The most severe first. */
-enum standing {
-	SERVICE_DOWN,
-	SERVICE_PARTIAL,
-	SERVICE_UNHEALTHY,
-	SERVICE_HEALTHY,
-	SERVICE_UNCHECKED,
-	SERVICE_JOB,
-	SERVICE_FINISHED,
-	SERVICE_STOPPED,
-	STANDING_COUNT,
-};
-
-static const char *const standing_words[STANDING_COUNT] = {
-	[SERVICE_DOWN] = "not running",
-	[SERVICE_PARTIAL] = "missing replicas",
-	[SERVICE_UNHEALTHY] = "unhealthy",
-	[SERVICE_HEALTHY] = "healthy",
-	[SERVICE_UNCHECKED] = "running without a health check",
-	[SERVICE_JOB] = "jobs",
-	[SERVICE_FINISHED] = "finished",
-	[SERVICE_STOPPED] = "stopped",
-};
-
-struct survey {
+struct tally {
 	struct homes_view *v;
+	const struct control_env *env;
+	struct survey proxies;
 	struct problems problems;
 	struct name_list by_standing[STANDING_COUNT];
 	struct strings task_hosts;
@@ -111,37 +90,6 @@ struct survey {
 	unsigned sites, sites_down, sites_closed;
 	bool has_failure, has_dead_record;
 };
-
-static enum standing
-standing_of(const struct state *state, const struct service *s)
-{
-	const struct task_span all = state_tasks_of_service(state, s->head.id);
-	enum standing health = SERVICE_UNCHECKED;
-	struct service_status n;
-
-	control_count_tasks(state, s, &n);
-	if (s->stopped_at != 0)
-		return SERVICE_STOPPED;
-	if (service_has_finished(state, s))
-		return SERVICE_FINISHED;
-	if (s->job != NULL)
-		return SERVICE_JOB;
-	if (n.running_tasks == 0)
-		return n.desired_tasks > 0 ? SERVICE_DOWN : SERVICE_STOPPED;
-	if (n.running_tasks < n.desired_tasks)
-		return SERVICE_PARTIAL;
-	for (size_t i = 0; i < all.count; i++) {
-		const struct task *t = all.v[i];
-
-		if (!task_is_wanted(t) || !state_task_runs(state, t))
-			continue;
-		if (str_eq(t->status.health, "unhealthy"))
-			return SERVICE_UNHEALTHY;
-		if (str_eq(t->status.health, "healthy"))
-			health = SERVICE_HEALTHY;
-	}
-	return health;
-}
 
 /* A route counts more than a published port, and a server more than a job. */
 static unsigned
@@ -155,7 +103,7 @@ prominence(const struct state *state, const struct service *s)
 }
 
 static void
-note_tasks(struct survey *x, const struct service *s)
+note_tasks(struct tally *x, const struct service *s)
 {
 	const struct state *state = x->v->state;
 	const struct task_span all = state_tasks_of_service(state, s->head.id);
@@ -176,7 +124,7 @@ note_tasks(struct survey *x, const struct service *s)
 
 /* Returns whether visitors of s get errors. */
 static bool
-note_problems(struct survey *x, const struct service *s)
+note_problems(struct tally *x, const struct service *s)
 {
 	bool has_errors = false;
 
@@ -193,11 +141,11 @@ note_problems(struct survey *x, const struct service *s)
 }
 
 static void
-add_service(struct survey *x, const struct service *s, struct application *to)
+add_service(struct tally *x, const struct service *s, struct application *to)
 {
 	const struct state *state = x->v->state;
 	const struct route_specs routes = routes_of(s->spec.endpoint);
-	const enum standing c = standing_of(state, s);
+	const enum standing c = standing_of(x->env, &x->proxies, s);
 	struct arena *a = &x->v->arena;
 	bool is_closed = routes.count > 0;
 
@@ -216,7 +164,7 @@ add_service(struct survey *x, const struct service *s, struct application *to)
 	if (c <= SERVICE_UNCHECKED &&
 	    routes.count + s->endpoint.ports.count > 0) {
 		x->sites++;
-		x->sites_down += c == SERVICE_DOWN;
+		x->sites_down += standing_is_down(c);
 		x->sites_closed += is_closed;
 	}
 	if (x->main == NULL ||
@@ -224,20 +172,27 @@ add_service(struct survey *x, const struct service *s, struct application *to)
 		x->main = s;
 }
 
+static size_t
+count_down(const struct tally *x)
+{
+	return x->by_standing[SERVICE_DOWN].count +
+	       x->by_standing[SERVICE_NOT_ANSWERING].count;
+}
+
 static const char *
-state_of(const struct survey *x, bool is_deploying)
+state_of(const struct tally *x, bool is_deploying)
 {
 	const struct name_list *n = x->by_standing;
-	const size_t faulty = n[SERVICE_DOWN].count + n[SERVICE_PARTIAL].count +
+	const size_t faulty = count_down(x) + n[SERVICE_PARTIAL].count +
+			      n[SERVICE_ERRING].count +
 			      n[SERVICE_UNHEALTHY].count;
 	const size_t working =
 		n[SERVICE_HEALTHY].count + n[SERVICE_UNCHECKED].count;
 
 	if (is_deploying && !x->has_failure && x->lost_node_id == NULL)
 		return "deploying";
-	if (n[SERVICE_DOWN].count > 0 &&
-	    (n[SERVICE_DOWN].count == faulty + working ||
-	     (x->sites > 0 && x->sites_down == x->sites)))
+	if (count_down(x) > 0 && (count_down(x) == faulty + working ||
+				  (x->sites > 0 && x->sites_down == x->sites)))
 		return "down";
 	if (faulty > 0 || x->has_failure || x->has_dead_record)
 		return "degraded";
@@ -247,7 +202,7 @@ state_of(const struct survey *x, bool is_deploying)
 }
 
 static const char *
-health_of(const struct survey *x)
+health_of(const struct tally *x)
 {
 	struct arena *a = &x->v->arena;
 	const char *text = NULL;
@@ -256,13 +211,13 @@ health_of(const struct survey *x)
 		if (x->by_standing[c].count > 0)
 			text = arena_printf(
 				a, "%s%s%s: %s", str_or(text, ""),
-				text != NULL ? "; " : "", standing_words[c],
+				text != NULL ? "; " : "", standing_text(c),
 				name_list_text(&x->by_standing[c], a));
 	return text;
 }
 
 static void
-add_version(const struct survey *x, struct application *to)
+add_version(const struct tally *x, struct application *to)
 {
 	const struct container_spec *c = x->main->spec.task.container;
 	struct arena *a = &x->v->arena;
@@ -350,7 +305,7 @@ add_data(struct homes_view *v, struct application *to)
 /* ---- rows ---------------------------------------------------------------- */
 
 static bool
-concerns(const struct survey *x, const struct problem *p, const char *stack)
+concerns(const struct tally *x, const struct problem *p, const char *stack)
 {
 	const int type = enum_from_name(&object_type_names, p->type);
 
@@ -364,10 +319,10 @@ concerns(const struct survey *x, const struct problem *p, const char *stack)
 
 /* A present failure comes before a past loss, which ranks higher. */
 static void
-add_problem(const struct survey *x, struct application *to)
+add_problem(const struct tally *x, struct application *to)
 {
-	const bool fails = x->has_failure || x->has_dead_record ||
-			   x->by_standing[SERVICE_DOWN].count > 0;
+	const bool fails =
+		x->has_failure || x->has_dead_record || count_down(x) > 0;
 	const struct problem *worst = NULL;
 
 	for (size_t i = 0; i < x->problems.count; i++) {
@@ -396,9 +351,11 @@ sort(const struct strings *names)
 		qsort(names->v, names->count, sizeof(*names->v), by_text);
 }
 
+/* x has no services yet. */
 static struct application
-describe(struct homes_view *v, struct problems problems, const char *stack)
+describe(struct tally x, const char *stack)
 {
+	struct homes_view *v = x.v;
 	const struct entries history =
 		history_entries(v->state, stack, &v->arena);
 	const struct stack_entry *last =
@@ -406,7 +363,6 @@ describe(struct homes_view *v, struct problems problems, const char *stack)
 	struct application ret = { stack, .revision = last != NULL
 							      ? last->number
 							      : 0 };
-	struct survey x = { v, problems, .main = NULL };
 	struct strings names = { 0 };
 
 	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
@@ -432,10 +388,11 @@ void
 applications_request(struct control *c)
 {
 	const char *name = c->r->params.name;
-	const struct problems problems = problems_for(c);
 	struct applications ret = { 0 };
 	struct strings stacks = { 0 };
 	struct homes_view v;
+	const struct tally empty = { &v, c->env, standing_survey(c->env, c->a),
+				     .problems = problems_for(c) };
 
 	control_view(c->env, &v);
 	state_each (struct service, s, v.state, OBJECT_SERVICE)
@@ -445,8 +402,7 @@ applications_request(struct control *c)
 			strings_add(&stacks, c->a, service_stack(s));
 	sort(&stacks);
 	for (uint32_t i = 0; i < stacks.count; i++)
-		*array_push(&ret.all, c->a) =
-			describe(&v, problems, stacks.v[i]);
+		*array_push(&ret.all, c->a) = describe(empty, stacks.v[i]);
 	if (!rights_are_limited(c->r))
 		ret.advice = spread_advice(&v, &stacks);
 	control_reply_object(c, &applications_type, &ret);

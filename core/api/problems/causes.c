@@ -2,7 +2,10 @@
  * causes.c - which problem follows from which, and how users are affected. A
  * cause is named only if the tables show the connection.
  */
+#include <stdlib.h>
+
 #include "core/api/problems/finders.h"
+#include "core/api/problems/standing.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
@@ -124,9 +127,9 @@ find_hit(struct outage *o)
 static bool
 is_down(const struct search *s, const struct service *service)
 {
-	struct service_status status;
+	const struct service_status status =
+		service_count_working(s->env, service);
 
-	control_count_tasks(s->env->state, service, &status);
 	return service->job == NULL && status.running_tasks == 0 &&
 	       status.desired_tasks > 0 &&
 	       !service_has_finished(s->env->state, service);
@@ -135,10 +138,7 @@ is_down(const struct search *s, const struct service *service)
 static bool
 runs(const struct search *s, const struct service *service)
 {
-	struct service_status status;
-
-	control_count_tasks(s->env->state, service, &status);
-	return status.running_tasks > 0;
+	return service_count_working(s->env, service).running_tasks > 0;
 }
 
 /* Returns a service that is down, and that s needs; or NULL. A site counts on
@@ -191,6 +191,37 @@ add_effect(struct problem *p, const char *what, const struct name_list *names,
 				     name_list_text(names, a));
 }
 
+static int
+by_text(const void *x, const void *y)
+{
+	return str_cmp_natural(*(const char *const *)x,
+			       *(const char *const *)y);
+}
+
+static bool
+is_site_down(const struct search *s, const struct survey *v,
+	     const struct service *x)
+{
+	return x != NULL && !service_is_of_drill(x) &&
+	       site_of(x, s->a) != NULL &&
+	       standing_is_down(standing_of(s->env, v, x));
+}
+
+/* A headline that named only the sites of one problem would read as if the
+ * others were up. */
+static struct name_list
+find_sites_down(const struct search *s, const struct survey *v)
+{
+	struct strings sites = { 0 };
+
+	state_each (struct service, x, s->env->state, OBJECT_SERVICE)
+		if (problem_may_name(s, x) && is_site_down(s, v, x))
+			*array_push(&sites, s->a) = site_of(x, s->a);
+	if (sites.count > 1)
+		qsort(sites.v, sites.count, sizeof(*sites.v), by_text);
+	return list_of(&sites, s->a);
+}
+
 static void
 describe(const struct outage *o, struct problem *p)
 {
@@ -214,7 +245,8 @@ describe(const struct outage *o, struct problem *p)
 						   "%s is running without %s",
 						   site, missing->spec.name));
 	}
-	add_effect(p, "Sites down", &sites, a);
+	if (sites.count > 0)
+		add_effect(p, "Sites down", &o->s->sites_down, a);
 	add_effect(p, "Sites affected", &degraded, a);
 	add_effect(p, "Data unavailable", &waiting, a);
 	add_effect(p, "Services down", &others, a);
@@ -470,18 +502,48 @@ trace_outage(const struct search *s, struct problems all, struct problem *root,
 }
 
 static void
-trace_service(const struct search *s, struct problems all, struct problem *root)
+trace_service(const struct search *s, const struct survey *v,
+	      struct problems all, struct problem *root)
 {
-	const struct service *service =
-		state_get(s->env->state, OBJECT_SERVICE, root->id);
-	const struct name_list site = { site_of(service, s->a), 1 };
-
-	if (site.text == NULL || !is_down(s, service))
+	if (!is_site_down(s, v,
+			  state_get(s->env->state, OBJECT_SERVICE, root->id)))
 		return;
-	add_effect(root, "Sites down", &site, s->a);
+	add_effect(root, "Sites down", &s->sites_down, s->a);
 	for (struct problem *p = all.v; p < all.v + all.count; p++)
 		if (str_eq(p->id, root->id) && str_eq(p->kind, "route-failing"))
 			p->cause_key = root->key;
+}
+
+/* Without a leader, a primary that has lost its standby cannot renew its
+ * lease. */
+static bool
+is_frozen(const struct search *s, const struct volume_object *o)
+{
+	const struct strings *lost = &s->env->out_of_reach;
+
+	for (uint32_t i = 0; i < o->standbys.count; i++)
+		if (o->standbys.v[i].guard != 0 &&
+		    strings_has(lost, o->standbys.v[i].node_id))
+			return !strings_has(lost, o->node_id);
+	return false;
+}
+
+static void
+trace_no_leader(const struct search *s, struct problem *root)
+{
+	struct strings names = { 0 };
+	struct name_list frozen;
+
+	state_each (struct volume_object, o, s->env->state, OBJECT_VOLUME) {
+		const struct service *user =
+			is_frozen(s, o) ? claims_current(s->homes, o) : NULL;
+
+		if (user != NULL && runs(s, user))
+			add_application(s, &names, o);
+	}
+	frozen = list_of(&names, s->a);
+	add_effect(root, "Frozen until a leader or their standby returns",
+		   &frozen, s->a);
 }
 
 /* One dead address in the records of many sites is one entry. */
@@ -496,19 +558,25 @@ trace_record(struct problems all, const struct problem *root)
 
 /* The problems of hosts rank before those of services. */
 void
-problems_trace(const struct search *s, struct problems all)
+problems_trace(struct search *s, struct problems all)
 {
+	const struct survey v = standing_survey(s->env, s->a);
 	bool is_stated = false;
 
+	if (all.count > 0 && !s->env->leaderless)
+		s->sites_down = find_sites_down(s, &v);
 	for (size_t i = 0; i < all.count; i++) {
 		struct problem *p = &all.v[i];
 
-		if (str_eq(p->kind, PROBLEM_HOST_DOWN) ||
-		    str_eq(p->kind, "disk-failed"))
+		if (s->env->leaderless)
+			trace_no_leader(s, p);
+		else if (str_eq(p->kind, PROBLEM_HOST_DOWN) ||
+			 str_eq(p->kind, "disk-failed"))
 			trace_outage(s, all, p, &is_stated);
-		else if (str_eq(p->kind, PROBLEM_TOO_FEW_REPLICAS) &&
+		else if ((str_eq(p->kind, PROBLEM_TOO_FEW_REPLICAS) ||
+			  problem_fails_requests(p)) &&
 			 !problem_follows(p))
-			trace_service(s, all, p);
+			trace_service(s, &v, all, p);
 		else if (p->record != NULL && !problem_follows(p))
 			trace_record(all, p);
 	}

@@ -70,6 +70,16 @@ count_managers(const struct search *s)
 	return ret;
 }
 
+static bool
+has_leases(const struct state *state)
+{
+	state_each (struct volume_object, o, state, OBJECT_VOLUME)
+		for (uint32_t i = 0; i < o->standbys.count; i++)
+			if (o->standbys.v[i].guard != 0)
+				return true;
+	return false;
+}
+
 bool
 find_no_leader(const struct search *s, const void *object, struct problem *ret)
 {
@@ -83,10 +93,15 @@ find_no_leader(const struct search *s, const void *object, struct problem *ret)
 	ret->cause = arena_printf(
 		s->a,
 		"%s can reach %u of %u managers, including itself, but "
-		"electing a leader requires %u; containers keep running, but "
-		"nothing can be changed or rescheduled",
+		"electing a leader requires %u; %s, but nothing can be "
+		"changed or rescheduled",
 		problem_host_name(s, s->env->node_id), m.answer, m.voters,
-		m.needed);
+		m.needed,
+		has_leases(s->env->state)
+			? "services with automatic failover are frozen while "
+			  "their standby is unreachable; other containers keep "
+			  "running"
+			: "containers keep running");
 	if (m.refusal != NULL)
 		ret->remedy = m.refusal;
 	else if (s->env->rejoin_advice != NULL && m.answer < m.needed)

@@ -35,7 +35,8 @@ TYPE(problem, "Problem",
 	BOOL(is_recovered, "Recovered", 12, OMIT),
 	BOOL(is_event, "Acknowledgeable", 13, OMIT),
 	STRING(promotable, "PromotableVolume", 14, OMIT),
-	BOOL(can_roll_back, "CanRollBack", 15, OMIT));
+	BOOL(can_roll_back, "CanRollBack", 15, OMIT),
+	BOOL(can_keep, "CanKeep", 16, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -243,7 +244,7 @@ struct problems
 problems_find(const struct control_env *env, struct arena *a)
 {
 	struct homes_view homes;
-	const struct search s = { env, a, &homes };
+	struct search s = { env, a, .homes = &homes };
 	struct finder all[KINDS_MAX];
 	const size_t count = all_finders(all);
 	owned(buf_fini) struct buf list = { 0 };

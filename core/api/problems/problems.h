@@ -43,6 +43,7 @@ struct problem {
 	/* What the remedy offers, for clients that have a button for it. */
 	const char *promotable; /* a volume that can fail over; or NULL */
 	bool can_roll_back;	/* the service, to its previous version */
+	bool can_keep; /* the version that an automatic rollback has restored */
 	bool is_routine; /* a step of ordinary work: sends no notification */
 };
 extern const struct type problem_type;
@@ -51,8 +52,12 @@ bool problem_follows(const struct problem *p);
 /* Returns whether p means that requests to its service's routes fail. */
 bool problem_fails_requests(const struct problem *p);
 /* Returns whether s has no running task because its command has succeeded, as
- * with a job or an init container. That is not a failure. */
+ * with a job or an init container. That is not a failure, unless s has routes
+ * to serve. */
 bool service_has_finished(const struct state *state, const struct service *s);
+/* Counts the tasks of s. One that is between two crashes does not run. */
+struct service_status service_count_working(const struct control_env *env,
+					    const struct service *s);
 /* Returns the name of the problem kind at this index, most severe first, or
  * NULL after the last. */
 const char *problem_kind(size_t index);

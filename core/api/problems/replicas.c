@@ -26,6 +26,8 @@
 /* Tasks that run for less keep failing if there are so many in a row. */
 #define STEADY_NS (30 * NS_PER_S)
 #define FAILURES_MIN 2
+/* Their successor works once it has outlasted the last of them by this time. */
+#define OUTLAST_NS (5 * NS_PER_S)
 
 enum shortfall {
 	SHORTFALL_NONE,
@@ -40,6 +42,7 @@ struct finding {
 	const struct task *task; /* that has the reason */
 	size_t failures;	 /* in a row */
 	int64_t since;
+	bool is_between_crashes; /* the newest task runs for the moment */
 };
 
 /* The tasks of one slot, or of one node for a global service; newest first. */
@@ -143,7 +146,19 @@ is_to_be_replaced(const struct task *t)
 
 	return t->job_iteration == NULL &&
 	       restart_condition_of(&t->spec) != RESTART_NONE &&
+	       (t->status.state != TASK_COMPLETE || has_failed(t)) &&
 	       (r == NULL || r->max_attempts.v == 0);
+}
+
+static bool
+serves_routes(const struct service *s)
+{
+	const struct route_specs all = routes_of(s->spec.endpoint);
+
+	for (uint32_t i = 0; s->job == NULL && i < all.count; i++)
+		if (!route_is_redirect(&all.v[i]))
+			return true;
+	return false;
 }
 
 /* The newest task has ended, or was stopped, and gets no successor. */
@@ -154,14 +169,15 @@ judge_ended(const struct search *s, const struct service *service,
 	const struct task *t = h->v[0];
 	const struct node_object *n =
 		state_get(s->env->state, OBJECT_NODE, str_or(t->node_id, ""));
+	const bool is_complete = t->status.state == TASK_COMPLETE;
 	struct finding v = count_failures(h);
 
-	if (t->status.state == TASK_COMPLETE ||
+	if ((is_complete && !serves_routes(service)) ||
 	    state_task_runs(s->env->state, t))
 		return (struct finding){ 0 };
 	/* A global service needs no task on a node that it had to leave. */
 	if (t->slot == 0 &&
-	    (!has_failed(t) || !task_is_current(service, t) ||
+	    (!(has_failed(t) || is_complete) || !task_is_current(service, t) ||
 	     (n != NULL && n->spec.availability == NODE_DRAIN) ||
 	     state_task_is_lost(s->env->state, t)))
 		return (struct finding){ 0 };
@@ -236,6 +252,10 @@ judge(const struct search *s, const struct service *service,
 	if (v.shortfall == SHORTFALL_WAITS &&
 	    (!str_empty(t->status.err) || t->status.state == TASK_STARTING))
 		v.task = t;
+	v.is_between_crashes =
+		v.shortfall == SHORTFALL_FAILS &&
+		t->status.state == TASK_RUNNING &&
+		age_ns(s, reported_at(t)) < restart_ran_ns(v.task) + OUTLAST_NS;
 	return v;
 }
 
@@ -277,7 +297,7 @@ sorted_tasks(const struct search *s, const struct service *service,
 
 /* The slots whose shortfall is between least and most. */
 struct shortfalls {
-	size_t count;
+	size_t count, between_crashes;
 	struct finding first; /* the oldest finding */
 };
 
@@ -300,6 +320,7 @@ count_shortfalls(const struct search *s, const struct service *service,
 		it = judge(s, service, &h);
 		if (it.shortfall < least || it.shortfall > most)
 			continue;
+		ret.between_crashes += it.is_between_crashes;
 		if (ret.count++ == 0 || it.since < ret.first.since)
 			ret.first = it;
 	}
@@ -322,7 +343,23 @@ service_has_finished(const struct state *state, const struct service *s)
 		has_succeeded |= t->status.state == TASK_COMPLETE &&
 				 task_is_current(s, t) && !has_failed(t);
 	}
-	return has_succeeded && job_is_complete(state, s);
+	return has_succeeded && !serves_routes(s) && job_is_complete(state, s);
+}
+
+struct service_status
+service_count_working(const struct control_env *env, const struct service *s)
+{
+	const struct shortfalls failing =
+		count_shortfalls(&(struct search){ .env = env }, s,
+				 SHORTFALL_FAILS, SHORTFALL_GIVEN_UP);
+	struct service_status ret;
+
+	control_count_tasks(env->state, s, &ret);
+	/* A global service no longer counts the tasks that it has given up. */
+	ret.desired_tasks = max_u64(ret.desired_tasks, failing.count);
+	ret.running_tasks -=
+		min_u64(failing.between_crashes, ret.running_tasks);
+	return ret;
 }
 
 /* ---- words -------------------------------------------------------------- */
@@ -350,14 +387,18 @@ cause_of(const struct search *s, const struct finding *v)
 			s->a,
 			"%s has exited, and has not been replaced yet: %s",
 			problem_task_name(s, t), reason_of(t));
-	if (v->shortfall == SHORTFALL_GIVEN_UP && v->failures == 0)
+	if (v->shortfall == SHORTFALL_GIVEN_UP && v->failures == 0 &&
+	    t->status.state != TASK_COMPLETE)
 		return arena_printf(
 			s->a,
 			"%s had to leave %s, and its restart policy "
 			"does not replace it",
 			problem_task_name(s, t),
 			problem_host_name(s, t->node_id));
-	if (v->shortfall == SHORTFALL_GIVEN_UP)
+	if (v->shortfall == SHORTFALL_GIVEN_UP &&
+	    t->status.state == TASK_COMPLETE)
+		what = "has exited, and its restart policy does not replace it";
+	else if (v->shortfall == SHORTFALL_GIVEN_UP)
 		what = "failed, and its restart policy does not replace it";
 	else if (v->shortfall == SHORTFALL_WAITS && has_failed(t))
 		what = "failed, and has not run since";

@@ -61,6 +61,7 @@ find_update_rolled_back(const struct search *s, const void *object,
 		return false;
 	ret->since = service->update_status->completed_at;
 	ret->cause = cause_of(s, service, "the update was rolled back");
+	ret->can_keep = true;
 	ret->remedy =
 		arena_printf(s->a,
 			     "fix the service and deploy it again, or keep the "

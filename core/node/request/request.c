@@ -224,6 +224,17 @@ request_rejoin_advice(struct node *n)
 			    node_name(o), was);
 }
 
+static void
+view_out_of_reach(struct node *n, struct control_env *env)
+{
+	state_each (struct node_object, o, n->state, OBJECT_NODE)
+		if (!str_eq(o->head.id, n->node_id) &&
+		    peers_to(n, o->head.id) == NULL &&
+		    !alive_is_heard(n, o->head.id))
+			*array_push(&env->out_of_reach, &n->step.arena) =
+				o->head.id;
+}
+
 struct control_env
 request_env_for_problems(struct node *n)
 {
@@ -232,9 +243,11 @@ request_env_for_problems(struct node *n)
 
 	view_members(n, &env);
 	env.leaderless = n->controllers == NULL;
-	if (env.leaderless)
-		env.rejoin_advice = request_rejoin_advice(n);
-	if (env.leaderless && lost_ms != 0)
+	if (!env.leaderless)
+		return env;
+	env.rejoin_advice = request_rejoin_advice(n);
+	view_out_of_reach(n, &env);
+	if (lost_ms != 0)
 		env.leaderless_since =
 			n->now.wall_ns -
 			(int64_t)(n->now.mono_ms - lost_ms) * NS_PER_MS;

@@ -166,12 +166,24 @@ headline(const char *const *cell, const char *names, struct arena *a)
 			    text_lower(cell[AGO], a));
 }
 
+/* Returns the effect as a line, or "" if the previous entry has stated it. */
+static const char *
+effect_line(const char *const *cell, const char **previous, struct arena *a)
+{
+	const bool is_new =
+		*cell[EFFECT] != '\0' && !str_eq(cell[EFFECT], *previous);
+
+	*previous = cell[EFFECT];
+	return is_new ? arena_printf(a, "%s\n", cell[EFFECT]) : "";
+}
+
 /* Causes and remedies are too long for the columns of a terminal. Returns the
  * number of entries. */
 static size_t
 print_entries(const struct table *t, const json_t *skipped)
 {
 	struct arena *a = &t->cli->arena;
+	const char *effect = "";
 	size_t count = 0;
 
 	if (t->count == 0)
@@ -188,9 +200,9 @@ print_entries(const struct table *t, const json_t *skipped)
 			continue;
 		cli_put(t->cli->out,
 			arena_printf(
-				a, "%s%s%s%s\n  Cause:  %s\n  Remedy: %s\n",
-				count++ > 0 ? "\n" : "", cell[EFFECT],
-				*cell[EFFECT] != '\0' ? "\n" : "",
+				a, "%s%s%s\n  Cause:  %s\n  Remedy: %s\n",
+				count++ > 0 ? "\n" : "",
+				effect_line(cell, &effect, a),
 				headline(cell, name_list_text(&names, a), a),
 				cell[CAUSE], cell[REMEDY]));
 		print_consequences(t, cell);
@@ -209,13 +221,14 @@ table_of(struct table *t, struct cli *cli, const json_t *list)
 /* ---- for swarm status ---------------------------------------------------- */
 
 static void
-print_incident(const struct table *t, const char *const *cell, const char *next)
+print_incident(const struct table *t, const char *const *cell, const char *next,
+	       const char **effect)
 {
 	struct arena *a = &t->cli->arena;
 
 	cli_put(t->cli->out,
-		arena_printf(a, "%s%s%s: %s\nNext step: %s\n\n", cell[EFFECT],
-			     *cell[EFFECT] != '\0' ? "\n" : "",
+		arena_printf(a, "%s%s: %s\nNext step: %s\n\n",
+			     effect_line(cell, effect, a),
 			     headline(cell, cell[NAME], a), cell[CAUSE],
 			     str_or(next, cell[REMEDY])));
 }
@@ -223,6 +236,7 @@ print_incident(const struct table *t, const char *const *cell, const char *next)
 void
 problems_print_incidents(struct cli *cli, const json_t *list)
 {
+	const char *effect = "";
 	struct table t;
 
 	table_of(&t, cli, list);
@@ -234,7 +248,8 @@ problems_print_incidents(struct cli *cli, const json_t *list)
 			if (is_incident(p) && !has_cause(&t, t.rows[i]) &&
 			    tree_bool(p, "Acknowledgeable") == is_past)
 				print_incident(&t, t.rows[i],
-					       tree_str(p, "NextStep"));
+					       tree_str(p, "NextStep"),
+					       &effect);
 		}
 	table_fini(&t);
 }

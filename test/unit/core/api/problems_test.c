@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "core/api/problems/standing.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/spec_change.h"
 #include "core/protocol/stack.h"
@@ -512,5 +513,38 @@ T(a_disk_is_a_problem_while_its_host_is_up)
 	OK(strstr(listed(&c), "nearly") == NULL);
 	set_state(&c, "node2", NODE_DOWN);
 	OK(strstr(listed(&c), "disk") == NULL);
+	ct_fini(&c);
+}
+
+static const char *
+state_of_web(struct cluster_test *c)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const struct control_env env = env_of(c);
+	const struct survey v = standing_survey(&env, &a);
+
+	return standing_state(standing_of(&env, &v, ct_service(c, "web")));
+}
+
+T(a_crash_loop_is_down_until_a_task_outlasts_the_last_one)
+{
+	struct cluster_test c;
+
+	run_web(&c, 1, 1);
+	for (int i = 0; i < 3; i++) {
+		wait_s(&c, 2);
+		fails(&c, "web", 1);
+		EQ_STR(state_of_web(&c), "down");
+		for (int s = 0; s < 60 && ct_task(&c, "web", 1)->status.state !=
+						  TASK_RUNNING;
+		     s++) {
+			wait_s(&c, 1);
+			ct_work(&c);
+		}
+		EQ(ct_task(&c, "web", 1)->status.state, TASK_RUNNING);
+		EQ_STR(state_of_web(&c), i == 0 ? "running" : "down");
+	}
+	wait_s(&c, 8);
+	EQ_STR(state_of_web(&c), "running");
 	ct_fini(&c);
 }
