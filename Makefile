@@ -244,7 +244,7 @@ PAGE = $(patsubst %,$(B)/%.gz,$(wildcard net/ui/page/*))
 $(PAGE): $(B)/%.gz: %
 	@mkdir -p $(@D)
 	$(Q)sed -E -e 's,^[[:space:]]*(//.*| \*.*|/\*\*$$)?,,' \
-		-e 's,/\*\* [^*]*\*/ ?,,g' $< | gzip -9n >$@
+		-e 's,/\*\*? [^*]*\*/ ?| // .*,,g' $< | gzip -9n >$@
 $(B)/net/ui/files.o: CPPFLAGS += -Wa,-I$(B)/net/ui/page
 $(B)/net/ui/files.o: $(PAGE)
 $(B)/core/manager/system/lexicon.o: core/manager/system/lexicon.sh

@@ -11,8 +11,10 @@
 EMBED(page_html, "index.html")
 EMBED(page_css, "page.css")
 EMBED(page_js, "page.js")
+EMBED(actions_js, "actions.js")
 EMBED(applications_js, "applications.js")
 EMBED(commands_js, "commands.js")
+EMBED(doctor_js, "doctor.js")
 EMBED(log_js, "log.js")
 EMBED(panel_js, "panel.js")
 EMBED(parts_js, "parts.js")
@@ -31,9 +33,11 @@ const struct ui_file ui_files[] = {
 	ROW("", "text/html; charset=utf-8", page_html),
 	ROW("page.css", "text/css; charset=utf-8", page_css),
 	ROW("page.js", "text/javascript; charset=utf-8", page_js),
+	ROW("actions.js", "text/javascript; charset=utf-8", actions_js),
 	ROW("applications.js", "text/javascript; charset=utf-8",
 	    applications_js),
 	ROW("commands.js", "text/javascript; charset=utf-8", commands_js),
+	ROW("doctor.js", "text/javascript; charset=utf-8", doctor_js),
 	ROW("log.js", "text/javascript; charset=utf-8", log_js),
 	ROW("panel.js", "text/javascript; charset=utf-8", panel_js),
 	ROW("parts.js", "text/javascript; charset=utf-8", parts_js),

@@ -93,21 +93,28 @@ send_file(struct ui_visit *v, const struct ui_asked *asked)
 struct relayed {
 	struct ui_visit *v;
 	bool begun;
+	bool is_cut; /* the browser has missed a piece */
 };
+
+static bool
+send_head(struct relayed *r)
+{
+	static const struct http_answer head = { 200, HEAD_SAFETY,
+						 "application/octet-stream",
+						 HTTP_CHUNKED, NULL };
+	bool begins = !r->begun;
+
+	r->begun = true;
+	return !begins || http_io_answer(&r->v->io, &head) == 0;
+}
 
 /* Sends a chunk. Without data it is the last one. */
 static bool
 send_piece(void *ctx, const void *p, size_t len)
 {
-	static const struct http_answer head = { 200, HEAD_SAFETY,
-						 "application/octet-stream",
-						 HTTP_CHUNKED, NULL };
 	struct relayed *r = ctx;
-	bool begins = !r->begun;
 
-	r->begun = true;
-	return (!begins || http_io_answer(&r->v->io, &head) == 0) &&
-	       http_io_chunk(&r->v->io, p, len) == 0;
+	return send_head(r) && http_io_chunk(&r->v->io, p, len) == 0;
 }
 
 static int
@@ -164,13 +171,19 @@ send_session(struct ui_visit *v)
 
 /* ---- commands ------------------------------------------------------------ */
 
+/* Never fails, because a command may stop if nobody reads its output. */
 static ssize_t
 write_output(void *ctx, const char *p, size_t len)
 {
-	return len > 0 && send_piece(ctx, p, len) ? (ssize_t)len : 0;
+	struct relayed *r = ctx;
+
+	if (len > 0 && !r->is_cut)
+		r->is_cut = !send_piece(r, p, len);
+	return (ssize_t)len;
 }
 
-/* Sends the output as it is written, then a NUL and the exit code. */
+/* Sends the output as it is written, then a NUL and the exit code. The head
+ * tells the page that the command has started. */
 static bool
 run_command(struct ui_visit *v, const char *const *words)
 {
@@ -182,12 +195,40 @@ run_command(struct ui_visit *v, const char *const *words)
 	if (out == NULL)
 		return send_error(v, 500, strerror(errno));
 	setlinebuf(out);
+	r.is_cut = !send_head(&r);
 	code = cli_run_into(v->cli, words, out);
 	fprintf(out, "%c%d", '\0', code);
-	return fclose(out) == 0 && send_piece(&r, "", 0);
+	return fclose(out) == 0 && !r.is_cut && send_piece(&r, "", 0);
 }
 
 /* ---- requests ------------------------------------------------------------ */
+
+/* The main thread holds this, except while it answers a request that can be
+ * abandoned. So a command that has arrived runs even if the browser has left.
+ */
+static pthread_mutex_t must_finish = PTHREAD_MUTEX_INITIALIZER;
+
+/* Returns false if the connection must end. */
+static bool
+serve(struct ui_visit *v, const struct http_head *h,
+      const struct ui_asked *asked)
+{
+	struct err e;
+	const int r = asked->op != 0 ? ui_check_role(v->cli, asked->op, &e) : 0;
+
+	if (r < 0)
+		return send_error(v, status_of(r), e.msg);
+	if (asked->wants == UI_SHELL) {
+		ui_shell(v, asked->container, h->websocket_key);
+		return false;
+	}
+	if (asked->wants == UI_SESSION)
+		return send_session(v);
+	if (asked->wants == UI_COMMAND)
+		return run_command(v, asked->words);
+	return asked->wants == UI_FILE ? send_file(v, asked)
+				       : relay(v, asked->path);
+}
 
 /* Returns false if the connection must end. */
 static bool
@@ -196,28 +237,20 @@ answer(struct ui_visit *v, const struct http_head *h)
 	struct ui_asked asked = { 0 };
 	const char *why = "";
 	int status = ui_route(v->token, h, &v->cli->arena, &asked, &why);
-	struct err e;
-	int r;
+	bool stays;
 
 	if (status != 200)
 		return send_error(v, status, why) && !h->has_body &&
 		       h->keep_alive;
 	forking_notify(v->door_fd,
 		       v->token != NULL ? FORKING_KNOWN : FORKING_BUSY);
-	r = asked.op != 0 ? ui_check_role(v->cli, asked.op, &e) : 0;
-	if (r < 0)
-		return send_error(v, status_of(r), e.msg) && h->keep_alive;
-	if (asked.wants == UI_SHELL) {
-		ui_shell(v, asked.container, h->websocket_key);
-		return false;
-	}
-	if (asked.wants == UI_SESSION)
-		return send_session(v) && h->keep_alive;
-	if (asked.wants == UI_COMMAND)
-		return run_command(v, asked.words) && h->keep_alive;
-	return (asked.wants == UI_FILE ? send_file(v, &asked)
-				       : relay(v, asked.path)) &&
-	       h->keep_alive;
+	if (asked.wants == UI_COMMAND &&
+	    op_row(asked.op)->changes != OP_CHANGES_NOTHING)
+		return serve(v, h, &asked) && h->keep_alive;
+	(void)pthread_mutex_unlock(&must_finish);
+	stays = serve(v, h, &asked);
+	(void)pthread_mutex_lock(&must_finish);
+	return stays && h->keep_alive;
 }
 
 /* A request that waits for the daemon, such as for a followed log, does not
@@ -229,6 +262,7 @@ watch(void *ctx)
 
 	while (poll(&p, 1, -1) < 0 && errno == EINTR)
 		;
+	(void)pthread_mutex_lock(&must_finish);
 	_exit(0);
 }
 
@@ -260,8 +294,10 @@ ui_visit(struct ui_visit *v)
 
 	http_io_init(&v->io, (struct stream){ v->fd, -1, idle_s * 1000, NULL },
 		     HTTP_READS_REQUESTS);
+	(void)pthread_mutex_lock(&must_finish);
 	if (pthread_create(&watcher, NULL, watch, &v->fd) == 0)
 		while (take_event(v))
 			;
+	(void)pthread_mutex_unlock(&must_finish);
 	http_io_fini(&v->io);
 }

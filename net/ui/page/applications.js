@@ -3,7 +3,9 @@
 'use strict';
 
 /** @type {Words} */
-const STATE_TONES = { running: 'good', down: 'bad', stopped: 'quiet', idle: 'quiet' };
+const STATE_TONES = { running: 'good', down: 'bad', stopped: 'quiet', idle: 'quiet', finished: 'quiet', unknown: 'quiet' };
+/** @param {string} state */
+const stateWord = (state) => toned(STATE_TONES[state] || 'warn', state);
 
 // Missing on the public page.
 /** @type {Applications | undefined} */
@@ -36,7 +38,7 @@ const copyAge = (c) => c.Age && toned(c.Volumes === 0 && 'quiet', c.Volumes === 
 /** @type {Columns<Application>} */
 const APPLICATION_COLUMNS = {
 	Application: (x) => link('stacks', x.Name),
-	State: (x) => Object.assign(toned(STATE_TONES[x.State] || 'warn', x.State), { title: x.Health }),
+	State: (x) => Object.assign(stateWord(x.State), { title: x.Health }),
 	URL: (x) => lines((x.URLs ?? []).map(siteLink)),
 	Version: (x) => x.Version,
 	Host: (x) => x.Hosts && make('span', {}, ...x.Hosts.flatMap((name, i) => [i > 0 && ', ', link('hosts', name)])),

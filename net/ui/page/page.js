@@ -55,7 +55,6 @@ const hasToken = /^\/[0-9a-f]{32}\/$/.test(location.pathname);
 let only = '';      // ID of the service whose tasks are highlighted
 /** @type {{ id: string, tab: string } | null} */
 let shown = null;   // the task in the panel
-let checked = false; // the hosts, as they are
 
 const FINAL = new Set(['complete', 'shutdown', 'failed', 'rejected', 'orphaned', 'remove']);
 /** @type {Words} */
@@ -243,7 +242,7 @@ function takeNodes(list) {
 	for (const d of list.sort((a, b) => a.Name.localeCompare(b.Name, 'en', { numeric: true }))) {
 		const n = nodes.get(d.ID) || makeCard(d, d.ID);
 		const turned = n.data.State !== d.State;
-		changed = changed || turned || !nodes.has(d.ID);
+		changed ||= turned || isAway(n.data) !== isAway(d) || !nodes.has(d.ID);
 		n.data = d;
 		seen.add(d.ID);
 		say(n.name, d.Name);
@@ -268,10 +267,8 @@ function takeNodes(list) {
 			nodes.delete(id);
 			changed = true;
 		}
-	if (changed && checked && !first && failedChecks() > 0)
-		examine(); // the change may have caused or solved them
-	else if (changed && checked && !first)
-		say($('progress'), 'Hosts have changed since the last check.');
+	if (changed && !first)
+		outdateChecks();
 }
 
 // Tasks that no host has yet, or whose host was removed.
@@ -287,7 +284,7 @@ const cardOf = (t) => nodes.get(t.Node) || waiting;
 /** @param {Service} d @returns {ServiceRow} */
 function makeRow(d) {
 	const s = {
-		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0, exited: 0, starting: 0, failed: 0,
+		data: d, hue: hueOf(d.Name), running: 0, wanted: 0, current: 0, done: 0, state: '',
 		mark: make('span', { className: 'mark' }),
 		name: make('span', { className: 'name' }),
 		count: make('span', { className: 'count' }),
@@ -324,20 +321,17 @@ const portText = (p) => `${p.HostIP ? p.HostIP + ':' : ''}${p.Published || '?'}â
 function drawService(s) {
 	const d = s.data;
 	const all = d.Mode.startsWith('replicated') ? Math.max(d.Replicas, isJob(d) ? 0 : s.wanted) : s.wanted;
-	// An init container is an ordinary service that is not restarted after its success.
-	s.hasFinished = !isJob(d) && !d.Stopped && s.running + s.starting === 0 && s.exited > 0 && s.exited >= all;
-	const serves = !isJob(d) && !d.Stopped && !s.hasFinished;
+	const hasFinished = s.state === 'finished' && !isJob(d);
 	// That state lasts until the service itself is updated again.
 	const isPast = d.Update?.State === 'rollback_completed' && !problemOf('service', d.Name);
 	const update = !d.Stopped && !isPast && d.Update && UPDATES[d.Update.State];
 	const moves = !d.Stopped && d.Update && ['updating', 'rollback_started'].includes(d.Update.State);
-	say(s.count, d.Stopped ? 'stopped' : s.hasFinished ? 'finished' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
-	flag(s.count, 'quiet', d.Stopped || s.hasFinished);
-	flag(s.count, 'bad', serves && s.running === 0 && all > 0);
-	flag(s.count, 'warn', serves && s.running > 0 && s.running < all && !moves);
-	flag(s.mark, 'idle', s.running === 0);
+	say(s.count, d.Stopped ? 'stopped' : hasFinished ? 'finished' : `${isJob(d) ? s.done : s.running}/${isJob(d) ? all : d.Mode === 'replicated' ? d.Replicas : all}`);
+	flag(s.count, 'quiet', d.Stopped || hasFinished);
+	flag(s.count, 'bad', s.state === 'down');
+	flag(s.count, 'warn', s.state === 'degraded' && !moves);
+	flag(s.mark, 'idle', s.running === 0 || s.state === 'down');
 	s.moves = moves;
-	s.isShort = serves && s.running < all;
 	s.bar.hidden = !moves;
 	if (moves)
 		s.bar.value = all ? s.current / all : 1;
@@ -350,25 +344,27 @@ function drawService(s) {
 	flag(s.more, 'bad', update && update[1] === 'bad');
 }
 
-function drawServices() {
-	for (const s of services.values())
-		s.running = s.wanted = s.current = s.done = s.exited = s.starting = s.failed = 0;
+// The leader judges the services (core/api/problems/standing.h), except one of
+// the previous release.
+/** @param {Overview['States']} states */
+function drawServices(states) {
+	for (const s of services.values()) {
+		const state = states ? states[s.data.ID] ?? 'running' : 'unknown';
+		if (s.state && s.state !== state)
+			outdateLists(); // such as its routes
+		s.state = state;
+		s.running = s.wanted = s.current = s.done = 0;
+	}
 	let running = 0, bad = 0;
 	for (const { data: t } of tasks.values()) {
 		const s = services.get(t.Service);
 		const runs = taskState(t) === 'running';
 		running += Number(runs);
-		const fails = isShown(t) && isBad(t);
-		bad += Number(fails);
-		if (s && fails && t.Current)
-			s.failed++;
-		if (s && t.State === 'complete' && t.Current && isNewest(t))
-			s.exited++;
+		bad += Number(isShown(t) && isBad(t));
 		if (!s || !t.Wanted)
 			continue;
 		s.wanted++;
 		s.running += Number(runs);
-		s.starting += Number(!runs && !FINAL.has(t.State));
 		s.done += Number(t.State === 'complete');
 		s.current += Number(runs && t.Current);
 	}
@@ -529,57 +525,6 @@ function choose(id) {
 	highlight();
 }
 
-// ---- the doctor's checks ------------------------------------------------
-
-// The worst come first, and notes are folded away.
-/** @param {Finding} line */
-function addFinding(line) {
-	const className = { problem: 'bad', warning: 'warn' }[line.Level] || '';
-	const list = $(className ? 'findings' : 'notes');
-	/** @param {string} name */
-	const rank = (name) => ['bad', 'warn', ''].indexOf(name);
-	const milder = [...list.children].find((li) => rank(li.children[0].className) > rank(className));
-	list.insertBefore(make('li', {},
-		make('b', { className, textContent: `${line.Level}: ${line.Check}` }),
-		make('span', { textContent: line.Text }),
-		make('span', { className: 'quiet', textContent: line.Advice || '' })), milder ?? null);
-}
-
-/** @param {NonNullable<Finding['Summary']>} summary */
-function verdictOf(summary) {
-	const unmet = summary.Lacking ? `; production needs ${count(summary.Lacking, 'more item')}` : '';
-	return summary.Problems ? `no further problem${unmet}` : unmet ? `no problem${unmet}` : 'all is well';
-}
-
-const failedChecks = () => $('findings').querySelectorAll('.bad').length;
-
-/** @param {Finding} line */
-function takeFinding(line) {
-	if (line.Progress)
-		say($('progress'), `Checking: ${line.Progress.Done} of ${count(line.Progress.Of, 'host')}`);
-	else if (line.Summary)
-		say($('progress'), failedChecks() ? count(failedChecks(), 'problem') :
-			`${count(line.Summary.Examined, 'host')} checked, ${verdictOf(line.Summary)}`);
-	else if (line.Level !== 'ok' && !line.Key) // with a key, it is among the problems
-		addFinding(line);
-}
-
-async function examine() {
-	$('doctor').hidden = false;
-	$('again').disabled = true;
-	checked = false;
-	$('findings').replaceChildren();
-	$('notes').replaceChildren();
-	say($('progress'), 'Checking the hosts â€¦');
-	try {
-		await readLines(await ask('swarm/doctor?production=1'), (/** @type {Finding[]} */ list) => list.forEach(takeFinding));
-		checked = true;
-	} catch (e) {
-		say($('progress'), failure(e).message);
-	}
-	$('again').disabled = false;
-}
-
 // ---- asking -------------------------------------------------------------
 
 /** @param {string} path @param {AbortSignal} [signal] */
@@ -648,7 +593,7 @@ function take(answer, whole) {
 		board.prepend(waiting.card);
 	flag(board, 'many', tasks.size > MANY);
 	index = answer.Index;
-	drawServices();
+	drawServices(answer.States);
 	drawAbout();
 	if (!board.querySelector('[tabindex="0"]'))
 		board.querySelector('.task')?.setAttribute('tabindex', '0');
@@ -678,6 +623,7 @@ async function poll() {
 	flag(document.body, 'stale', trouble);
 	if (!session)
 		await asking;
+	keepChecksCurrent();
 	await Promise.all([takeProblems(found).catch(() => {}), found && readApplications()]); // the next round asks again
 	const pause = document.hidden ? HIDDEN_MS : trouble || index === before ? POLL_MS : 0;
 	setTimeout(poll, Math.max(PAUSE_MS, pause - (Date.now() - began)));
@@ -731,7 +677,6 @@ document.addEventListener('keydown', (e) => {
 	}
 });
 $('find').addEventListener('input', highlight);
-$('again').addEventListener('click', examine);
 document.addEventListener('DOMContentLoaded', () => {
 	openView();
 	poll();

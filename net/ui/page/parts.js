@@ -82,10 +82,11 @@ const pick = (columns, ...titles) => Object.fromEntries(titles.map((title) => [t
  * @param {T[]} list
  * @param {Columns<T>} columns
  * @param {string} [ifEmpty]
+ * @param {string} [wanted] the text that a row must contain
  */
-function table(list, columns, ifEmpty) {
+function table(list, columns, ifEmpty, wanted = $('find').value) {
 	/** @type {HTMLTableRowElement[]} */
-	const found = [], wanted = $('find').value;
+	const found = [];
 	if (list.length === 0)
 		return remark(ifEmpty);
 	for (const item of list) {

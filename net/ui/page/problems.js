@@ -2,6 +2,7 @@
 'use strict';
 
 const FOLDED = 3; // problems that the overview shows at first
+const NAMED = 6; // problems that the title names
 /** @type {Words} */
 const HEADLINES = { // other kinds are shown by their names
 	'host-down': 'is down',
@@ -100,27 +101,29 @@ function nextStep(p, step) {
 	return [make('p', {}, 'Next step: ', ...withCommands(step), ' ', toggle), ...isOpened ? problemDetails(p) : []];
 }
 
-/** @param {Problem} p */
-function problemItem(p) {
+// A headline is not repeated for the next problem.
+/** @param {Problem} p @param {number} i @param {Problem[]} list */
+function problemItem(p, i, list) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
 	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
 	const s = p.CanRollBack && serviceNamed(p.Name);
 	const volume = p.PromotableVolume, also = alsoText(twinsOf(p).slice(1));
 	const hasLoss = [p, ...consequences(p)].some((x) => x.Acknowledgeable);
 	return make('li', {},
-		p.Effect ? make('b', { className: 'effect' }, p.Effect) : null,
+		p.Effect && p.Effect !== list[i - 1]?.Effect ? make('b', { className: 'effect' }, p.Effect) : null,
 		make('div', {}, make('b', { className: p.Recovered ? 'warn' : 'bad' }, NOUNS[type], name,
 			!name ? kindText(p) : HEADLINES[p.Kind] ? ` ${HEADLINES[p.Kind]}` : `: ${kindText(p)}`),
 		also && remark(also), since > 0 && remark(`began ${ago(since)}`)),
 		make('div', {}, ...p.NextStep || p.Remedy && p.Effect && consequences(p).length > 1 ? nextStep(p, p.NextStep || p.Remedy || '') : problemDetails(p)),
 		buttons(s && actionButton(ACTIONS.rollBack, s.data), volume && actionButton(ACTIONS.promote, { Name: volume }),
+			p.CanKeep && actionButton(type === 'service' ? ACTIONS.keep : ACTIONS.keepStack, { Name: p.Name ?? '' }),
 			hasLoss && actionButton(ACTIONS.acknowledge, { Name: p.Name ?? '', Key: p.Key })));
 }
 
 function drawVerdict() {
-	const busy = [...services.values()].filter((s) => s.moves || s.isShort);
+	const busy = [...services.values()].filter((s) => s.moves || ['down', 'degraded'].includes(s.state));
 	const said = busy.slice(0, FOLDED).map((s) => s.moves ?
-		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.count.textContent} running`);
+		`${s.data.Name}: ${s.more.textContent.split(' · ')[0].toLowerCase()}` : `${s.data.Name}: ${s.state}, ${s.count.textContent} running`);
 	const found = failedChecks();
 	if (found > 0)
 		said.unshift(`The checks found ${count(found, 'problem')}; see the overview`);
@@ -142,7 +145,7 @@ function drawProblems(here) {
 	const names = [...new Set(all.map((p) => p.Name || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;
 	flag($('wrong'), 'recovered', all.every((p) => p.Recovered));
-	say($('wrong-title'), problems.length === 0 ? '' : `${count(all.length, 'problem')}: ${names.join(', ')}`);
+	say($('wrong-title'), problems.length === 0 ? '' : `${count(all.length, 'problem')}: ${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`);
 	patch($('problems'), (unfolded ? all : first).map(problemItem));
 	$('unfold').hidden = first.length === all.length;
 	say($('unfold'), unfolded ? 'Show fewer' : `Show ${all.length - first.length} more`);

@@ -90,7 +90,7 @@ const historySection = (stack) => listSection('History', historyLine(stack), (li
 	Result: (x) => toned({ failed: 'bad', running: 'warn', queued: 'warn', removing: 'warn', overtaken: 'quiet', untried: 'quiet' }[x.Result],
 		x.Result === 'running' ? 'under way' : x.Result),
 	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
-	'': (x) => buttons(hasNumber(x) && x !== list.filter(hasNumber).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number }),
+	'': (x) => buttons(hasNumber(x) && x !== list.filter(hasNumber).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number, hasFailed: x.Result === 'failed' }),
 		hasNumber(x) && actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
 }, 'No revisions yet.'));
 

@@ -62,7 +62,7 @@ interface Problem {
 	Cause?: string | false; Remedy?: string | false;
 	Key?: string; CauseKey?: string; Effect?: string; Follows?: boolean;
 	NextStep?: string; Recovered?: boolean; Acknowledgeable?: boolean;
-	PromotableVolume?: string; CanRollBack?: boolean;
+	PromotableVolume?: string; CanRollBack?: boolean; CanKeep?: boolean;
 }
 
 // From core/protect/applications.c.
@@ -75,7 +75,7 @@ interface Applications { Applications?: Application[]; Advice?: string }
 
 interface Overview {
 	Index: number; Nodes: Host[]; Services: Service[]; Tasks: Task[];
-	All?: string[]; Problems?: Problem[];
+	All?: string[]; States?: Words; Problems?: Problem[];
 }
 
 interface Finding {
@@ -98,7 +98,7 @@ interface Card<Data = Named> {
 
 interface ServiceRow {
 	data: Service; hue: number; running: number; wanted: number; current: number; done: number;
-	exited: number; starting: number; failed: number; hasFinished?: boolean; moves?: boolean; isShort?: boolean;
+	state: string; moves?: boolean;
 	row: HTMLElement; mark: HTMLElement; name: HTMLElement; count: HTMLElement; more: HTMLElement; bar: HTMLProgressElement;
 }
 
@@ -107,11 +107,12 @@ interface TaskBox { data: Task; box: HTMLElement; card?: Card | null }
 interface Listing { due: number; rows?: unknown[]; error?: string; stop?: AbortController }
 
 type Columns<T> = Record<string, (item: T) => Child>;
-interface Version extends Named { To: string } // an entry or a restore point of a stack
+interface Version extends Named { To: string; hasFailed?: boolean } // an entry or a restore point of a stack
 
 interface Action {
 	verb: string; line: string; effect: string;
 	title?: string; number?: number; interrupts?: boolean; onlyReads?: boolean;
+	keeps?: boolean; columns?: Columns<Words>;
 }
 type ActionOn<T> = (object: T, typed?: number) => Action;
 

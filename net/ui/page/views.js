@@ -37,29 +37,40 @@ function taskTable(list) {
 function serviceState(d) {
 	const s = must(services.get(d.ID)), p = problemOf('service', d.Name);
 	if (p)
-		return toned('bad', HEADLINES[p.Kind] || kindText(p));
+		return toned('bad', (['down', 'degraded'].includes(s.state) ? `${s.state}: ` : '') + (HEADLINES[p.Kind] || kindText(p)));
+	if (s.moves)
+		return toned('warn', UPDATES[must(d.Update).State][0].toLowerCase());
 	if (d.Stopped)
-		return toned('quiet', 'stopped');
-	if (s.hasFinished)
-		return toned('quiet', 'finished');
-	if (s.moves || s.isShort)
-		return toned('warn', s.moves ? UPDATES[must(d.Update).State][0].toLowerCase() : 'incomplete');
-	if (s.starting > 0 || s.failed > 0 && (isJob(d) || s.running === 0))
-		return toned('warn', s.starting > 0 ? 'waiting' : 'failing');
-	if (s.running > 0)
-		return toned('good', 'running');
-	return toned('quiet', isJob(d) ? 'idle' : d.Mode === 'replicated' ? 'scaled to 0' : 'no tasks');
+		return stateWord('stopped');
+	if (isJob(d))
+		return jobState(d);
+	return s.state === 'stopped' ? toned('quiet', isScaledToZero(d) ? 'scaled to 0' : 'no tasks') : stateWord(s.state);
 }
+
+// A job shows what its tasks do.
+/** @param {Service} d */
+function jobState(d) {
+	const own = where(tasks, (t) => t.Service === d.ID && t.Current && isShown(t)), tones = own.map(taskTone);
+	if (tones.includes('warn') || tones.includes('bad'))
+		return toned('warn', tones.includes('warn') ? 'waiting' : 'failing');
+	return stateWord(tones.includes('good') ? 'running' : 'idle');
+}
+
+/** @param {Service} d */
+const hasFinished = (d) => !isJob(d) && services.get(d.ID)?.state === 'finished';
+/** @param {Service} d */
+const isScaledToZero = (d) => d.Mode === 'replicated' && d.Replicas === 0;
 
 /** @param {Service[]} list */
 const serviceTable = (list) => table(list.sort(byName), {
 	Service: (d) => link('services', d.Name),
 	State: serviceState,
-	Tasks: (d) => !d.Stopped && !must(services.get(d.ID)).hasFinished && must(services.get(d.ID)).count.textContent,
+	Tasks: (d) => !d.Stopped && !hasFinished(d) && must(services.get(d.ID)).count.textContent,
 	Mode: (d) => d.Mode,
 	Image: image,
 	Ports: (d) => d.Ports.map(portText).join(', '),
 	URLs: urlsOf,
+	'': (d) => buttons(isScaledToZero(d) && !d.Stopped && actionButton(ACTIONS.scaleUp, d)),
 }, 'No services. "swarm service create" starts one.');
 
 /** @param {number} n */
@@ -121,7 +132,7 @@ function serviceActions(d) {
 	const reachable = where(tasks, (t) => t.Service === d.ID && isShown(t) && taskState(t) !== 'unreachable');
 	if (d.Stopped || isJob(d))
 		return [!d.Stopped && ACTIONS.run];
-	return [d.Mode === 'replicated' && ACTIONS.scale, reachable.length > 0 && ACTIONS.restart,
+	return [isScaledToZero(d) ? ACTIONS.scaleUp : d.Mode === 'replicated' && ACTIONS.scale, reachable.length > 0 && ACTIONS.restart,
 		rowsOf(specLine(d)).some((x) => x.PreviousSpec) && ACTIONS.rollBack];
 }
 
@@ -136,7 +147,7 @@ function serviceView(name) {
 		make('div', { className: 'summary' }, rows([
 			['State', serviceState(d)],
 			['Tasks', d.Stopped ? d.Mode : `${s.count.textContent}, ${d.Mode}`],
-			['Health', !isJob(d) && !s.hasFinished && healthOf(d)],
+			['Health', !isJob(d) && !hasFinished(d) && healthOf(d)],
 			['Image', image(d)],
 			['Stack', d.Stack && link('stacks', d.Stack)],
 			['URLs', urlsOf(d)],
@@ -172,18 +183,13 @@ function jobsView() {
 /** @param {string} stack */
 const membersOf = (stack) => where(services, (d) => d.Stack === stack);
 
+// Names the services that are not well. The public console has no applications.
 /** @param {string} name */
 function stackState(name) {
-	const states = membersOf(name).map((d) => ({ service: d.Name, e: serviceState(d) }));
-	for (const tone of ['bad', 'warn']) {
-		const worst = states.filter(({ e }) => e.className === tone);
-		if (worst.length > 0)
-			return toned(tone, worst.map(({ service, e }) => `${service}: ${e.textContent}`).join('; '));
-	}
-	const stopped = membersOf(name).filter((d) => d.Stopped).length;
-	if (stopped > 0)
-		return toned('quiet', stopped < states.length ? `${stopped} of ${states.length} services stopped` : 'stopped');
-	return states.some(({ e }) => e.className === 'good') ? toned('good', 'running') : toned('quiet', 'nothing runs');
+	const row = applications?.Applications?.find((x) => x.Name === name);
+	const states = membersOf(name).sort(byName).map((d) => ({ service: shortName(d), e: serviceState(d) }));
+	return lines([row && stateWord(row.State), ...states.filter(({ e }) => !row || ['bad', 'warn'].includes(e.className))
+		.map(({ service, e }) => toned(e.className, `${service}: ${e.textContent}`))]);
 }
 
 const stacksView = () => [heading('Stacks'),
@@ -195,7 +201,7 @@ const stacksView = () => [heading('Stacks'),
 
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
-	heading(name, ...[membersOf(name).some((d) => d.Stopped) && ACTIONS.start, membersOf(name).some((d) => !d.Stopped) && ACTIONS.stop,
+	heading(name, ...[membersOf(name).some((d) => d.Stopped) && ACTIONS.start, membersOf(name).some((d) => !d.Stopped && !isScaledToZero(d)) && ACTIONS.stop,
 		rowsOf(historyLine(name)).length > 1 && ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
 	serviceTable(membersOf(name)),
 	routeSummary((r) => serviceNamed(r.Service)?.data.Stack === name),
@@ -395,6 +401,7 @@ function openView() {
 		a.ariaCurrent = a.hash === addressOf(here.view) ? 'page' : null;
 	choose('');
 	hide();
+	$('action').close();
 	forgetLists();
 	drawView();
 	scrollTo(0, 0);

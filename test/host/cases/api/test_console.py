@@ -345,8 +345,9 @@ def healthy(b, m):
     visit(b, "volumes/shop_data", "used by shop_db", " old")
     host = text(b, "[data-title=Host]")
     act(b, "Back up", f"swarm volume backup --on {host} shop_data")
-    check_in("ago", act(b, "List backups",
-                        f"swarm volume backups --on {host} shop_data"))
+    ask(b, "List backups", f"swarm volume backups --format json --on {host} shop_data")
+    shows(b, "#action-list", "ago")
+    click(b, "the end", "#cancel")
     visit(b, "volumes", "Volumes", "shop_data", "ago")
     act(b, "Back up the cluster", "swarm backup create")
     protected(b)

@@ -44,10 +44,13 @@ TASKS = {
 SERVICES = {**{name: {"Mode": "replicated-job"} if "job" in name else {} for name in TASKS},
             "stopped": {"Stopped": True},
             "zero": {"Replicas": 0}, "nowhere": {"Mode": "global", "Replicas": 0}}
+STATES = {"complete": "finished", "unhealthy": "degraded", "stopped": "stopped", "zero": "stopped",
+          "nowhere": "stopped", "job-done": "finished", "job-waits": "idle", "job-failed": "idle"}
 URLS = ["https://a.test/x", "javascript:alert(1)", "https://*.a.test", EVIL]
 ANSWERS = {
     "/swarm/overview": {
         "Index": 1,
+        "States": {name: STATES.get(name, "down") for name in SERVICES if name != "good"},
         "Nodes": [{"ID": name, "Name": name, "Role": "worker", "State": "ready",
                    "Availability": "active", "NanoCPUs": 10**9, "MemoryBytes": 2**30,
                    **more} for name, more in NODES.items()],
@@ -122,13 +125,13 @@ def test_only_what_runs_looks_green():
             for selector in ".task", "#services li":
                 check(green(b, selector) == ["good"], green(b, selector))
             for view, word, wanted in (
-                    ("services", "scaled to 0", ["good"]), ("stacks", "nothing runs", ["good"]),
+                    ("services", "scaled to 0", ["good"]), ("stacks", "scaled to 0", ["good"]),
                     ("hosts", "cut-off", ["late", "up"]), ("hosts/up", "stopping", ["good"]),
                     ("hosts/down", "unreachable", []), ("hosts/unknown", "unsure.1", [])):
                 visit(b, view, word)
                 check(green(b, "#page tbody tr") == wanted, (view, green(b, "#page tbody tr")))
         visit(b, "services/complete", "finished")
-        check(not b.run("serviceNamed('complete').isShort"), "an init container counts as missing")
+        check(not b.run("$('page').querySelector('.bad, .warn:not(p)')"), "an init container counts as missing")
         for name in TASKS:
             b.run(f"show('t-{name}')")
             check(bool(green(b, "#panel")) == (name == "good"), name)
