@@ -177,6 +177,13 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 		"the daemon of {0} runs in a user namespace, as in an "
 		"unprivileged LXC container, so no task can start there: {2}",
 		"Use a virtual machine or a privileged container" },
+	[FINDING_NO_FENCE] = { DOCTOR_NOTE, "kernel",
+		"the kernel of {0} cannot enforce leases ({2}): if a "
+		"container's supervisor is killed, a failover can leave two "
+		"writers",
+		"Nothing needs to be done unless volumes fail over "
+		"automatically. If they do, use cgroup v2 and a kernel with "
+		"CONFIG_CGROUP_BPF" },
 };
 /* clang-format on */
 

@@ -50,6 +50,7 @@ enum finding_kind {
 	FINDING_ESP_BLOCKED,  /* what: a file of modprobe.d; why: the module */
 	FINDING_NO_ADMISSION, /* why admitted packets cannot be passed on */
 	FINDING_USER_NAMESPACE, /* why layers cannot be mounted in it */
+	FINDING_NO_FENCE,	/* why the kernel cannot enforce leases */
 	FINDING_KIND_COUNT,
 };
 

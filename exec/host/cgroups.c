@@ -200,6 +200,24 @@ each(const char *task_dir, unsigned (*fn)(const char *dir))
 	return fn(dir);
 }
 
+int
+cgroup_open_v2(const char *task_dir, struct err *e)
+{
+	char path[PATH_MAX];
+	int r = cgroup_is_v2()
+			? fs_path(path, sizeof(path), e, "%s/" NOTE, task_dir)
+			: fs_path(path, sizeof(path), e,
+				  CGROUP_HYBRID NAME "%s",
+				  strrchr(task_dir, '/'));
+
+	if (r < 0)
+		return r;
+	r = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return r >= 0 ? r
+		      : err_set(e, -errno, "cannot open the cgroup %s: %s",
+				path, strerror(errno));
+}
+
 /* Returns the number after key in a file with lines of the form "key
  * number". */
 static unsigned

@@ -20,6 +20,8 @@
 
 /* Mount point of the cgroup file systems. */
 #define CGROUP_TOP "/sys/fs/cgroup"
+/* Mount point of v2 on a host whose controllers are in v1. */
+#define CGROUP_HYBRID CGROUP_TOP "/unified"
 
 /* Returns true if only the unified hierarchy of v2 is mounted. */
 bool cgroup_is_v2(void);
@@ -41,6 +43,8 @@ int cgroup_note(const char *task_dir, const char *parent, struct err *e);
 bool cgroup_limits_swap(const char *top);
 /* In the following, task_dir is RUN/tasks/ID. Earlier releases recorded nothing
  * there, so their tasks' cgroups are found by ID. */
+/* Returns a descriptor of its directory in v2, also on a hybrid host. */
+int cgroup_open_v2(const char *task_dir, struct err *e);
 /* Returns true if the kernel has killed a process in it because of its memory
  * limit. */
 bool cgroup_oom_killed(const char *task_dir);

@@ -60,7 +60,7 @@ runner_task_new(struct runner *r, const char *id)
 	buf_printf(&dir, "%s/tasks/%s", r->c.run, id);
 	t->dir = buf_take(&dir);
 	t->r = r;
-	t->fd = -1;
+	t->fd = t->fence.map = -1;
 	t->api.loop = r->c.loop;
 	t->api.accepted = r->c.client;
 	t->api.ctx = r->c.ctx;
@@ -310,6 +310,20 @@ runner_hold(struct runner *r, const char *task_id, int fd, uint64_t limit_ms)
 	return fd_send(t->fd, &q, SHIM_REQUEST_HEAD, &fd, 1) < 0 ? -EAGAIN : 0;
 }
 
+/* The shim sets the same deadline, but may be blocked, as on its log's disk.
+ * That must not cut off a container whose lease is being renewed. Only a shim
+ * creates a fence, because an older one would not keep it up to date. */
+static void
+renew_fence(struct runner_task *t)
+{
+	struct err e;
+
+	if (t->fence.map < 0) /* it may have none */
+		(void)fence_open(t->dir, &t->fence, &e);
+	fence_set(&t->fence,
+		  t->lease_ms == LEASE_ENDLESS ? FENCE_NEVER : t->lease_ms);
+}
+
 void
 runner_send_lease(struct runner_task *t, const struct runner_order *o)
 {
@@ -323,8 +337,10 @@ runner_send_lease(struct runner_task *t, const struct runner_order *o)
 	}
 	if (t->lease_ms != LEASE_ENDLESS)
 		q.time_ns = (int64_t)t->lease_ms * NS_PER_MS;
-	if (t->fd >= 0 && t->can_halt && t->lease_ms != 0)
-		runner_send(t, &q);
+	if (t->fd < 0 || !t->can_halt || t->lease_ms == 0)
+		return;
+	renew_fence(t);
+	runner_send(t, &q);
 }
 
 static void

@@ -10,6 +10,7 @@
 #include "core/base/list.h"
 #include "core/base/map.h"
 #include "core/model/proxy/route.h"
+#include "exec/host/fence.h"
 #include "exec/runner/api_socket.h"
 #include "exec/runner/runner.h"
 #include "exec/runner/shim_proto.h"
@@ -62,6 +63,7 @@ struct runner_task {
 	bool can_halt;	       /* see SHIM_CAN_HALT */
 	bool runs_hooks;       /* see SHIM_RUNS_HOOKS */
 	uint64_t lease_ms;     /* of the last order; 0: there was none */
+	struct fence fence;    /* while connected to its shim */
 	uint16_t routed[ROUTE_PORTS_MAX]; /* ports of the host; 0: none */
 	bool finding;
 	bool holds_turn;       /* is counted in preparing */

@@ -141,6 +141,7 @@ runner_disconnect(struct runner_task *t)
 		return;
 	ev_io_stop(t->r->c.loop, &t->io);
 	fs_closep(&t->fd);
+	fence_close(&t->fence);
 	api_socket_close(&t->api);
 }
 

@@ -623,6 +623,7 @@ loop(struct shim *s)
 		tick(s);
 	}
 	shim_extend_drop(s);
+	fence_close(&s->halt.fence);
 }
 
 /* ---- startup and cleanup ------------------------------------------------- */

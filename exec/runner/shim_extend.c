@@ -50,6 +50,7 @@ shim_extend_read(struct shim *s)
 	if (differs != 0)
 		return;
 	s->halt.lease_ms = x->until_ms;
+	fence_set(&s->halt.fence, x->until_ms);
 	shim_extend_drop(s);
 }
 

@@ -1,9 +1,11 @@
 /*
  * shim_halt.c - halts the container for a copy of its volumes, and when its
  * lease has run out. The shim does that, because both must end on time without
- * the daemon.
+ * the daemon. In case the shim cannot act either, it also gives the lease's
+ * deadline to the kernel (exec/host/fence.h).
  */
 #include <signal.h>
+#include <stdio.h>
 #include <sys/socket.h>
 
 #include "exec/host/halt.h"
@@ -21,7 +23,7 @@
 void
 shim_halt_init(struct shim *s)
 {
-	s->halt.turn = s->halt.extension_fd = -1;
+	s->halt.turn = s->halt.extension_fd = s->halt.fence.map = -1;
 	for (int i = 0; i < SHIM_HOLDS_MAX; i++)
 		s->halt.holds[i].fd = -1;
 	s->state.flags = SHIM_CAN_HALT | SHIM_CAN_EXTEND;
@@ -60,10 +62,28 @@ shim_halt_hold(struct shim *s, int *fd, int64_t limit_ns)
 	say(*fd, HOLD_BROKEN);
 }
 
+/* A container that never has a lease gets no fence. */
+static void
+set_fence(struct shim *s, uint64_t lease_ms)
+{
+	struct err e;
+
+	if (s->halt.fence.map >= 0)
+		fence_set(&s->halt.fence, lease_ms ?: FENCE_NEVER);
+	else if (lease_ms != 0 && s->halt.lease_ms == 0 && s->init_pidfd >= 0 &&
+		 fence_create(s->dir, lease_ms, &s->halt.fence, &e) < 0)
+		fprintf(stderr,
+			"task %s: only its supervisor enforces the lease: %s\n",
+			s->id, e.msg);
+}
+
 void
 shim_halt_lease(struct shim *s, const struct shim_request *q)
 {
-	s->halt.lease_ms = (uint64_t)(q->time_ns / NS_PER_MS);
+	const uint64_t lease_ms = (uint64_t)(q->time_ns / NS_PER_MS);
+
+	set_fence(s, lease_ms);
+	s->halt.lease_ms = lease_ms;
 	s->state.flags = (s->state.flags & ~SHIM_HAS_LEASE) |
 			 (q->time_ns != 0 ? SHIM_HAS_LEASE : 0);
 	shim_extend_take(s, q);

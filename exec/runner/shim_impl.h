@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "exec/host/cgroups.h"
+#include "exec/host/fence.h"
 #include "exec/log/sender.h"
 #include "exec/runner/prepare.h"
 #include "exec/oci/runtime.h"
@@ -54,6 +55,7 @@ struct shim_halt {
 	int turn; /* see exec/host/halt.h; -1: none */
 	bool for_copy, for_lease;
 	uint64_t lease_ms;		  /* 0: it needs none */
+	struct fence fence;		  /* has the same deadline */
 	struct shim_extension *extension; /* of that lease, or NULL */
 	uint64_t extend_ms;		  /* when to request it */
 	int extension_fd;		  /* -1: it is not requested yet */

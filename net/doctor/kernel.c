@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "exec/host/cgroups.h"
+#include "exec/host/fence.h"
 #include "exec/os/fs.h"
 #include "net/doctor/doctor_impl.h"
 #include "net/netlink/genl.h"
@@ -197,11 +198,14 @@ static void
 check_cgroups(struct doctor_run *run)
 {
 	static const char *const names[] = { "cpu", "memory", "pids" };
+	struct err e;
 
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (!cgroup_has_controller(CGROUP_TOP, names[i]))
 			doctor_found(run, FINDING_NO_CGROUP, names[i], NULL);
 	doctor_check_cgroups_writable(run);
+	if (fence_probe(&e) < 0)
+		doctor_found(run, FINDING_NO_FENCE, NULL, e.msg);
 }
 
 void

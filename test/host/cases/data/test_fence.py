@@ -1,0 +1,107 @@
+"""The kernel enforces the lease when none of swarm's processes can."""
+import contextlib
+import os
+import signal
+import socket
+import time
+
+from cluster import Cluster
+from data import IMAGE, load, only_on, path, standby, standbys, with_standby
+from node import check, long, real_timeouts, wait_for
+from test_standby import LEASE_S, WORKERS
+
+# Each service stores the lines that it receives, and confirms them.
+SERVICES = {"hosts": (7001, ["--network", "host"]),
+            "port": (7002, ["--publish", "mode=host,published=7002,target=7002"])}
+
+
+def start(c):
+    """Starts the services on a host in a time namespace. Returns it and their standby."""
+    m, one, two = c.hosts
+    one.power_off()
+    one.boot(clock=86400)
+    c.wait_ready()
+    load(c)
+
+    def create():
+        for name, (port, flags) in SERVICES.items():
+            m.create("--name", name, "--no-resolve-image", "--restart-delay", "100ms", "--stop-signal", "KILL",
+                     "--update-monitor", "100ms", *WORKERS, *flags,
+                     "--mount", f"target=/d,source={with_standby(name, 'on-loss=standby')}",
+                     "--entrypoint", "busybox", IMAGE, "nc", "-ll", "-p", str(port), "-e", "busybox", "tee", "-a", "/d/orders")
+    only_on(c, one, create)
+    for name in SERVICES:
+        check(standby(c, name, armed=True) is two, "the other worker has the standby")
+    return one, two
+
+
+def connect(host, name):
+    return socket.create_connection((host.ip, SERVICES[name][0]), 2)
+
+
+def confirms(connection, order=b"order\n"):
+    try:
+        connection.sendall(order)
+        return connection.recv(100) == order
+    except OSError:
+        return False
+
+
+def serves(host, name):
+    with contextlib.suppress(OSError), connect(host, name) as connection:
+        return confirms(connection)
+    return False
+
+
+def keep_serving(host, seconds):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        for name in SERVICES:
+            check(serves(host, name), f"{name} is cut off")
+        time.sleep(0.2)
+
+
+def signal_supervisors(host, number):
+    for pid in host.supervisors().values():
+        os.kill(pid, number)
+
+
+@long
+@real_timeouts
+def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_failover():
+    with Cluster(managers=1, workers=2) as c, contextlib.ExitStack() as stack:
+        old, new = start(c)
+        established = {name: stack.enter_context(connect(old, name)) for name in SERVICES}
+        check(all(map(confirms, established.values())), "the primary confirms orders")
+        old.kill()
+        signal_supervisors(old, signal.SIGKILL)
+        for name, connection in established.items():
+            wait_for(f"{name} fails over", lambda: serves(new, name), 60)
+            check(not confirms(connection, b"late\n"), f"{name} confirms on an established connection")
+            with open(path(old, name, "orders")) as f:
+                check("late" in f.read(), "the old container still runs, so only the kernel has stopped the answer")
+            check(not serves(old, name), f"{name} confirms on a new connection")
+        old.inside("nft", "flush ruleset")
+        check(not serves(old, "hosts"), "a firewall reload has removed the fence")
+
+
+@long
+@real_timeouts
+def test_a_healthy_primary_is_never_fenced():
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        one, two = start(c)
+        time.sleep(LEASE_S + 4)  # until the lease is short
+        one.stop()  # the supervisors extend the lease
+        keep_serving(one, 6)
+        one.start()
+        keep_serving(one, 3)
+        signal_supervisors(one, signal.SIGSTOP)  # the daemon renews it
+        keep_serving(one, LEASE_S + 1)
+        two.power_off()  # the daemon lifts it
+        keep_serving(one, LEASE_S + 1)
+        check(not any(s["Armed"] for name in SERVICES for s in standbys(m, name)), "the standbys are disarmed")
+        signal_supervisors(one, signal.SIGCONT)
+        one.kill()
+        wait_for("the supervisors have caught up", lambda: all(serves(one, name) for name in SERVICES))
+        keep_serving(one, 3)
