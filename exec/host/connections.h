@@ -7,7 +7,5 @@
 
 /* Returns whether one is established, or a client's handshake has begun. */
 bool connections_are_open(int64_t pid);
-/* Returns whether a socket listens on an address other than loopback. */
-bool connections_are_accepted(int64_t pid);
 
 #endif

@@ -261,6 +261,7 @@ report_if_unused(struct runner_task *t)
 		report_later(t->r, &report);
 }
 
+/* If the kernel cannot tell, a deployment must not wait for the answer. */
 static void
 report_if_listening(struct runner_task *t)
 {
@@ -270,7 +271,7 @@ report_if_listening(struct runner_task *t)
 	struct err e;
 
 	if (shim_state_read(t->dir, &state, &e) == 0 &&
-	    connections_are_accepted(state.pid))
+	    t->r->c.listens(state.pid, &e) != 0)
 		report_later(t->r, &report);
 }
 

@@ -40,6 +40,9 @@ struct runner_config {
 	/* Encrypts the extension of a lease, or returns false. May be NULL. */
 	bool (*seal)(void *ctx, const struct runner_order *o,
 		     struct shim_extension *ret);
+	/* Returns 1 if the process's network namespace accepts TCP connections,
+	 * 0 if not, or -errno. May be NULL without RUNNER_LISTEN. */
+	int (*listens)(int64_t pid, struct err *e);
 	void *ctx;
 };
 

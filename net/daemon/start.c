@@ -29,6 +29,7 @@
 #include "net/daemon/upkeep/driver.h"
 #include "net/floating/floating.h"
 #include "net/daemon/proxy_thread.h"
+#include "net/netlink/tcp.h"
 #include "net/registry/registry.h"
 #include "store/store.h"
 #include "net/daemon/daemon.h"
@@ -360,6 +361,7 @@ open_parts(struct daemon *d, struct err *e)
 		.report = on_report,
 		.client = on_client,
 		.seal = cluster_seal_extension,
+		.listens = nl_tcp_listens,
 		.ctx = d,
 	};
 	int r = network_open_bridge(d, &d->start->subnet, e);

@@ -6,7 +6,9 @@
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/base/mem.h"
 #include "net/netlink/inet.h"
@@ -20,6 +22,7 @@ struct search {
 	bool (*matches)(void *ctx, const struct tcp_socket *s);
 	void *ctx;
 	struct tcp_sockets *found;
+	uint32_t states;
 };
 
 static bool
@@ -61,7 +64,7 @@ static int
 find_in_family(struct nl *nl, uint8_t family, struct search *x, struct err *e)
 {
 	const struct inet_diag_req_v2 want = { family, IPPROTO_TCP,
-					       .idiag_states = OPEN_STATES };
+					       .idiag_states = x->states };
 	struct nl_room room;
 	struct nl_request *q = nl_room_begin(&room);
 
@@ -71,15 +74,52 @@ find_in_family(struct nl *nl, uint8_t family, struct search *x, struct err *e)
 }
 
 /* An IPv6 socket may have an IPv4 connection. */
+static int
+find(struct nl *nl, struct search *x, struct err *e)
+{
+	const int r = find_in_family(nl, AF_INET, x, e);
+
+	return r < 0 ? r : find_in_family(nl, AF_INET6, x, e);
+}
+
 int
 nl_tcp_find(struct nl *nl,
 	    bool (*matches)(void *ctx, const struct tcp_socket *s), void *ctx,
 	    struct tcp_sockets *ret, struct err *e)
 {
-	struct search x = { matches, ctx, ret };
-	const int r = find_in_family(nl, AF_INET, &x, e);
+	return find(nl, &(struct search){ matches, ctx, ret, OPEN_STATES }, e);
+}
 
-	return r < 0 ? r : find_in_family(nl, AF_INET6, &x, e);
+static bool
+is_reachable(void *ctx, const struct tcp_socket *s)
+{
+	(void)ctx;
+	if (ip_is_v4(&s->local))
+		return ip_v4(&s->local) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
+	return memcmp(s->local.b, &in6addr_loopback, sizeof(s->local.b)) != 0;
+}
+
+/* The kernel keeps listeners in a separate table. Unlike /proc/PID/net/tcp,
+ * this request does not walk the much larger table of all connections. */
+int
+nl_tcp_listens(int64_t pid, struct err *e)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	struct tcp_sockets all = { 0 };
+	struct search x = { is_reachable, NULL, &all, 1U << TCP_LISTEN };
+	char path[64];
+	int netns, r;
+
+	snprintf(path, sizeof(path), "/proc/%lld/ns/net", (long long)pid);
+	netns = netns_open(path, e);
+	if (netns < 0)
+		return 0; /* the process has ended */
+	r = nl_open_in(netns, NETLINK_SOCK_DIAG, &nl, e);
+	close(netns);
+	if (r == 0)
+		r = find(nl, &x, e);
+	mem_free(all.v);
+	return r < 0 ? r : all.count > 0;
 }
 
 static void

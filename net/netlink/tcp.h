@@ -31,6 +31,10 @@ int nl_tcp_find(struct nl *nl,
  * CONFIG_INET_DIAG_DESTROY. */
 int nl_tcp_destroy(struct nl *nl, const struct tcp_socket *s, struct err *e);
 
+/* Returns 1 if a socket in the namespace of this process listens on an address
+ * other than loopback, 0 if none does or the process has ended, or -errno. */
+int nl_tcp_listens(int64_t pid, struct err *e);
+
 /* Aborts all connections to this address and port in the caller's namespace. */
 int nl_tcp_abort(const struct ip *to, uint16_t port, struct err *e);
 
