@@ -148,6 +148,28 @@ restart_is_displaced(const struct controllers *m, const struct task *t)
 	       0;
 }
 
+/* A node whose disk hangs cannot report the end of a task. An automatic
+ * failover has waited for the task's lease, so the task no longer writes. */
+static bool
+is_fenced(const struct controllers *m, const struct task *t)
+{
+	const struct sched_node *n = sched_nodes_get(&m->nodes, t->node_id);
+
+	if (n == NULL || n->volumes == NULL ||
+	    str_empty(n->volumes->report.disk_fault))
+		return false;
+	for (uint32_t i = 0; i < t->holds.count; i++) {
+		const struct hold *h = &t->holds.v[i];
+		const struct volume_object *o =
+			state_get(m->state, OBJECT_VOLUME, str_or(h->id, ""));
+
+		if (o != NULL && o->epoch > h->epoch &&
+		    o->news.turn == VOLUME_FAILED_OVER)
+			return true;
+	}
+	return false;
+}
+
 bool
 restart_has_stopped(const struct controllers *m, const struct task *t)
 {
@@ -157,8 +179,10 @@ restart_has_stopped(const struct controllers *m, const struct task *t)
 	    task_state_ended(t->status.state))
 		return true;
 	n = state_get(m->state, OBJECT_NODE, str_or(t->node_id, ""));
-	return n == NULL || (n->status.state == NODE_DOWN &&
-			     !node_grace_holds_job(m->state, t));
+	if (n == NULL)
+		return true;
+	return n->status.state == NODE_DOWN ? !node_grace_holds_job(m->state, t)
+					    : is_fenced(m, t);
 }
 
 /* ---- timers of tasks with the desired state READY --------------------- */

@@ -95,7 +95,8 @@ fate_with_standby(struct homes_view *v, const struct standby_group *g,
 		return arena_printf(a, "unavailable until %s returns; %s",
 				    node_name(g->cargo.from),
 				    why_no_standby(v, g, to));
-	to->is_pending |= g->wants.fails_over && !l.is_armed;
+	to->is_pending |= g->wants.fails_over && !l.is_armed &&
+			  !standbys_lease_is_futile(v, g, l.n);
 	if (takeover_choose(v, g, TAKEOVER_BY_LABEL, l.n, &why).n == NULL ||
 	    loss_ns(v, g, &l) > g->wants.max_loss_ns)
 		how = arena_printf(a,

@@ -567,7 +567,10 @@ why_unarmed(const struct search *s, const struct standby_group *g)
 		const struct standby_look l =
 			standbys_look(s->homes, &g->volumes, n);
 
-		if (!l.is_armed)
+		/* Too few managers are reported separately. */
+		if (!l.is_armed &&
+		    !(l.follows && standbys_no_failover(s->homes, g) == NULL &&
+		      standbys_lease_is_futile(s->homes, g, n)))
 			continue;
 		why = cargo_refusal(s->homes, &g->cargo, l.n);
 		if (why == NULL || homes_awaits_report(s->homes, l.n->head.id))

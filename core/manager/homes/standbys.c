@@ -270,6 +270,13 @@ standbys_damage(const struct homes_view *v, const struct volume_object *o,
 
 /* ---- which nodes --------------------------------------------------------- */
 
+static bool
+is_away(const struct homes_view *v, const struct node_object *n)
+{
+	return n->status.state == NODE_DOWN &&
+	       v->now.wall_ns >= n->down_since + AWAY_NS;
+}
+
 /* A node keeps its standbys through a reboot, and then gets only the changes.
  */
 static bool
@@ -282,7 +289,7 @@ may_keep_standby(struct homes_view *v, const struct standby_group *g,
 	    homes_disk_fault(v, n->head.id) != NULL)
 		return false;
 	if (n->status.state == NODE_DOWN)
-		return v->now.wall_ns < n->down_since + AWAY_NS;
+		return !is_away(v, n);
 	return homes_report(v, n->head.id) == NULL ||
 	       cargo_namesake(v, &g->cargo, n->head.id) == NULL;
 }
@@ -353,15 +360,31 @@ refusal_of(struct homes_view *v, const struct standby_group *g,
 	return cargo_refusal(v, &g->cargo, n);
 }
 
+/* Returns about how many tasks n would get if all its standbys took over. */
+static uint64_t
+standby_load(const struct volumes *all, const struct node_object *n)
+{
+	uint64_t load = 0;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct volume_object *o = all->v[i];
+
+		if (volume_standby_follows(o, volume_standby_on(o, n->head.id)))
+			load += max_u64(o->claims.count, 1);
+	}
+	return load;
+}
+
 /* Without the managers, the tasks keep running only while the standby is up.
  * The standby should therefore not be a manager. */
 static uint64_t
 rank_of(struct homes_view *v, const struct standby_group *g,
-	const struct node_object *n)
+	const struct volumes *all, const struct node_object *n)
 {
 	const bool is_risky = g->wants.fails_over && n->role == ROLE_MANAGER;
 
-	return cargo_rank(v, &g->cargo, n) + ((uint64_t)is_risky << 31) +
+	return cargo_rank(v, &g->cargo, n) + standby_load(all, n) +
+	       ((uint64_t)is_risky << 31) +
 	       ((uint64_t)(cargo_refusal(v, &g->cargo, n) != NULL) << 35);
 }
 
@@ -370,7 +393,9 @@ standbys_choose(struct homes_view *v, const struct standby_group *g,
 		const char **ret_why)
 {
 	struct object_span all = state_all(v->state, OBJECT_NODE);
+	const struct volumes volumes = homes_all(v);
 	const struct node_object *best = NULL;
+	uint64_t best_rank = UINT64_MAX;
 
 	*ret_why = "no other node satisfies the constraints of its services";
 	if (all.count <= g->wants.standbys)
@@ -378,6 +403,7 @@ standbys_choose(struct homes_view *v, const struct standby_group *g,
 	for (size_t i = 0; i < all.count; i++) {
 		const struct node_object *n = all.v[i];
 		const char *why;
+		uint64_t rank;
 
 		if (n == g->cargo.from || !cargo_suits(&g->cargo, n))
 			continue;
@@ -386,10 +412,13 @@ standbys_choose(struct homes_view *v, const struct standby_group *g,
 			*ret_why = arena_printf(&v->arena,
 						"%s cannot hold a standby: %s",
 						node_name(n), why);
-		else if (!standbys_look(v, &g->volumes, n).follows &&
-			 (best == NULL ||
-			  rank_of(v, g, n) < rank_of(v, g, best)))
+		if (why != NULL || standbys_look(v, &g->volumes, n).follows)
+			continue;
+		rank = rank_of(v, g, &volumes, n);
+		if (rank < best_rank) {
 			best = n;
+			best_rank = rank;
+		}
 	}
 	return best;
 }
@@ -471,6 +500,32 @@ standbys_no_failover(struct homes_view *v, const struct standby_group *g)
 	return cargo_fixture(v, &g->cargo);
 }
 
+/* A manager that is down only briefly, as for a reboot, still counts. */
+static bool
+is_needed_for_majority(const struct homes_view *v, const struct node_object *n)
+{
+	unsigned managers = 0, others = 0;
+
+	if (n->role != ROLE_MANAGER)
+		return false;
+	state_each (struct node_object, o, v->state, OBJECT_NODE) {
+		if (o->role != ROLE_MANAGER)
+			continue;
+		managers++;
+		others += !str_eq(o->head.id, n->head.id) && !is_away(v, o);
+	}
+	return 2 * others <= managers;
+}
+
+bool
+standbys_lease_is_futile(const struct homes_view *v,
+			 const struct standby_group *g,
+			 const struct node_object *standby)
+{
+	return is_needed_for_majority(v, g->cargo.from) &&
+	       is_needed_for_majority(v, standby);
+}
+
 /* Returns the desired state of the standby s of o. */
 static struct volume_standby
 next_guard(const struct homes_view *v, const struct volume_object *o,
@@ -498,23 +553,26 @@ next_guard(const struct homes_view *v, const struct volume_object *o,
 
 /* Tasks must not depend on the lease of a standby that is about to go down. */
 static bool
-may_promise(const struct homes_view *v, const char *node_id)
+may_promise(const struct homes_view *v, const struct standby_group *g,
+	    const char *node_id)
 {
 	const struct node_object *n = homes_node(v, node_id);
 
 	return homes_disk_fault(v, node_id) == NULL &&
-	       (n == NULL || n->maintenance == 0);
+	       (n == NULL ||
+		(n->maintenance == 0 && !standbys_lease_is_futile(v, g, n)));
 }
 
 static void
-guard(struct homes_view *v, const struct volume_object *o, bool wanted)
+guard(struct homes_view *v, const struct standby_group *g,
+      const struct volume_object *o, bool wanted)
 {
 	for (uint32_t i = 0; i < o->standbys.count; i++) {
 		const struct volume_standby *had = &o->standbys.v[i];
 		const struct volume_standby s =
 			next_guard(v, o, *had,
 				   wanted && volume_standby_follows(o, had) &&
-					   may_promise(v, had->node_id));
+					   may_promise(v, g, had->node_id));
 		struct volume_object *to;
 
 		if (s.guard == had->guard && s.armed == had->armed)
@@ -528,6 +586,15 @@ guard(struct homes_view *v, const struct volume_object *o, bool wanted)
 }
 
 /* ---- a step -------------------------------------------------------------- */
+
+static void
+await_lost_managers(struct controllers *m, const struct homes_view *v)
+{
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (n->role == ROLE_MANAGER && n->status.state == NODE_DOWN &&
+		    !is_away(v, n))
+			homes_wake_at(m, v->now, n->down_since + AWAY_NS);
+}
 
 static void
 step_group(struct controllers *m, struct homes_view *v,
@@ -553,8 +620,11 @@ step_group(struct controllers *m, struct homes_view *v,
 	if (is_settled && !moves)
 		place(m, v, g);
 	for (uint32_t i = 0; i < g->volumes.count; i++)
-		guard(v, homes_get(v, OBJECT_VOLUME, g->volumes.v[i]->head.id),
+		guard(v, g,
+		      homes_get(v, OBJECT_VOLUME, g->volumes.v[i]->head.id),
 		      guarded);
+	if (guarded && g->cargo.from->role == ROLE_MANAGER)
+		await_lost_managers(m, v);
 }
 
 void

@@ -69,6 +69,12 @@ const struct node_object *standbys_choose(struct homes_view *v,
 /* Returns why the group's standbys are not armed, or NULL. */
 const char *standbys_no_failover(struct homes_view *v,
 				 const struct standby_group *g);
+/* Returns whether the managers need both the home and this node for a majority.
+ * The loss of the home then allows no failover, and the loss of the standby
+ * would freeze the tasks, so that standby is not armed. */
+bool standbys_lease_is_futile(const struct homes_view *v,
+			      const struct standby_group *g,
+			      const struct node_object *standby);
 void standbys_step(struct controllers *m, struct plan *p);
 /* Returns the node's standby of o, or NULL. */
 const struct volume_fact *standbys_fact(const struct homes_view *v,

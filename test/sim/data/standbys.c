@@ -71,6 +71,40 @@ standbys_check_takeover(struct world *w, const struct state *st,
 
 /* ---- outages ------------------------------------------------------------- */
 
+/* With two managers, the loss of either ends the quorum. A lease between them
+ * could only freeze a healthy primary. */
+static bool
+are_the_only_managers(const struct homes_view *v, const struct node_object *x,
+		      const struct node_object *y)
+{
+	unsigned count = 0;
+
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		count += n->role == ROLE_MANAGER;
+	return count == 2 && x->role == ROLE_MANAGER && y->role == ROLE_MANAGER;
+}
+
+static bool
+may_arm(struct homes_view *v, const struct standby_group *g)
+{
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (standbys_look(v, &g->volumes, n).follows &&
+		    are_the_only_managers(v, g->cargo.from, n))
+			return false;
+	return true;
+}
+
+static void
+check_futile_leases(struct world *w, struct homes_view *v,
+		    const struct standby_group *g)
+{
+	state_each (struct node_object, n, v->state, OBJECT_NODE)
+		if (standbys_look(v, &g->volumes, n).is_guarded &&
+		    are_the_only_managers(v, g->cargo.from, n))
+			world_fail(w, "outage: %s has a lease, but no failover",
+				   g->volumes.v[0]->name);
+}
+
 const struct volume_object *
 standbys_find_protected(struct world *w, const struct host *leader)
 {
@@ -90,10 +124,11 @@ standbys_find_protected(struct world *w, const struct host *leader)
 		    takeover_choose(&v, &g, TAKEOVER_BY_USER, NULL, &why).n ==
 			    NULL)
 			continue;
+		check_futile_leases(w, &v, &g);
 		if (takeover_choose(&v, &g, TAKEOVER_BY_LABEL, NULL, &why).n !=
 		    NULL)
 			found = all.v[i];
-		else if (str_ends(why, "have stopped") &&
+		else if (str_ends(why, "have stopped") && may_arm(&v, &g) &&
 			 homes_move_of(&v, g.id) == NULL &&
 			 all.v[i]->news.at + 15 * NS_PER_S < v.now.wall_ns)
 			world_fail(w, "outage: %s is not armed",

@@ -37,6 +37,7 @@
 struct shop_host {
 	char id[8];
 	bool is_down;
+	const char *disk_fault;
 	const char *folder; /* the only path that exists, or NULL */
 	LIST_OF(struct volume_fact) facts;
 	struct volume_orders orders;
@@ -106,7 +107,7 @@ shop_write(struct shop *s, struct shop_host *h, int role,
 static inline struct volume_report
 shop_report(struct shop *s, const struct shop_host *h)
 {
-	struct volume_report r = { 0 };
+	struct volume_report r = { .disk_fault = h->disk_fault };
 
 	for (uint32_t i = 0; i < h->facts.count; i++)
 		*array_push(&r.facts, &s->arena) = h->facts.v[i];
@@ -261,7 +262,8 @@ shop_task(struct shop *s, const struct task *t)
 	const bool stops = t->desired_state >= TASK_SHUTDOWN;
 
 	if (t->status.state < TASK_ASSIGNED || t->status.state > TASK_RUNNING ||
-	    shop_host(s, t->node_id)->is_down)
+	    shop_host(s, t->node_id)->is_down ||
+	    shop_host(s, t->node_id)->disk_fault != NULL)
 		return false;
 	if (!stops && shop_job_of(s, t) != NULL)
 		return shop_restic(s, t, shop_job_of(s, t));
