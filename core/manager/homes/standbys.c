@@ -184,7 +184,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	to->is_final &= s != NULL && s->is_final;
 	if (s == NULL)
 		return;
-	l->misses_request |= s->lapsed;
+	l->halts_tasks |= s->lapsed || s->is_unheard;
 	if (!str_empty(s->err)) {
 		to->err = s->err;
 		to->reason = s->reason;
@@ -193,6 +193,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 				 ? s->checked_at
 				 : shorter(to->checked_at, s->checked_at);
 	to->is_overdue |= s->is_overdue;
+	to->is_unheard |= s->is_unheard;
 	to->is_late |= s->is_late;
 	to->missed_last_sync |= s->missed_last_sync;
 	to->freezes_much |= s->freezes_much;

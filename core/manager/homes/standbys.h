@@ -48,8 +48,8 @@ struct standby_look {
 	 * is unknown. */
 	int64_t as_of;
 	bool is_one_state, is_sealed, is_guarded, is_armed;
-	/* one lease has expired; status.lapsed: all have */
-	bool misses_request;
+	/* The home is missing one lease; status.lapsed: all have expired. */
+	bool halts_tasks;
 	struct standby_status status;
 };
 struct standby_look standbys_look(const struct homes_view *v,

@@ -70,7 +70,7 @@ why_only_by_user(struct homes_view *v, const struct standby_group *g,
 					    "the backup of %s is newer",
 					    o->name);
 	}
-	if (!l->status.lapsed ||
+	if ((!l->status.lapsed && !l->status.is_unheard) ||
 	    takeover_loss_ns(v, g, l) <= g->wants.max_loss_ns)
 		return standbys_no_failover(v, g);
 	duration_format(takeover_loss_ns(v, g, l), loss);
@@ -211,7 +211,7 @@ is_halted(const struct homes_view *v, const struct standby_group *g)
 		const struct standby_look l = standbys_look(v, &g->volumes, n);
 
 		if (l.is_armed &&
-		    (l.misses_request ||
+		    (l.halts_tasks ||
 		     (l.n->status.state == NODE_DOWN &&
 		      v->now.wall_ns >= l.n->down_since + DOWN_NS)))
 			return true;

@@ -20,7 +20,9 @@
 #define HICCUP_MS 2500
 #define WARY_MS 60000
 #define AGE_UNKNOWN_MS (INT64_C(1) << 40)
-#define UNANSWERED 5   /* requests, the last of which may be on its way */
+#define UNANSWERED 5 /* requests, the last of which may be on its way */
+/* After so many answers that had no effect, the home cannot receive them. */
+#define UNHEARD 3
 #define FIRST_BYTE 'L' /* of our packets; gossip's is its version */
 
 /* For one guard of a live copy. */
@@ -45,6 +47,7 @@ struct promise {
 	/* The nonces of the home's daemon that asked most recently, and of the
 	 * daemon that has sent its last sync. */
 	uint64_t nonce, final_nonce;
+	unsigned unheard; /* consecutive requests with is_frozen */
 	bool lapsed;
 	bool home_shuts_down; /* the daemon of nonce has asked for a last sync
 			       */
@@ -59,6 +62,7 @@ struct packet {
 	uint64_t lease_ms; /* the answer may shorten it */
 	/* The supervisors can extend it; in the answer: they may have to. */
 	bool is_short;
+	bool is_frozen; /* the lease has expired, as no answer has arrived */
 };
 
 /* clang-format off */
@@ -71,7 +75,8 @@ LOCAL_TYPE(packet, "LeasePacket",
 	U64(nonce, "Nonce", 5, 0),
 	U64(asked_ms, "AskedMs", 6, 0),
 	U64(lease_ms, "LeaseMs", 7, 0),
-	BOOL(is_short, "IsShort", 8, 0));
+	BOOL(is_short, "IsShort", 8, 0),
+	BOOL(is_frozen, "IsFrozen", 9, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -326,6 +331,15 @@ promise(struct node *n, struct promise *p, uint64_t lease_ms)
 }
 
 static void
+count_unheard(struct node *n, struct promise *p, bool is_frozen)
+{
+	const bool was_unheard = p->unheard == UNHEARD;
+
+	p->unheard = is_frozen ? p->unheard + !was_unheard : 0;
+	n->volumes.dirty |= was_unheard != (p->unheard == UNHEARD);
+}
+
+static void
 take_request(struct node *n, const char *addr, struct packet q)
 {
 	const struct volume_fact *f = volume_report_copy(
@@ -341,6 +355,7 @@ take_request(struct node *n, const char *addr, struct packet q)
 	p->home_shuts_down &= q.nonce == p->nonce;
 	p->nonce = q.nonce;
 	p->asked_ms = n->now.mono_ms;
+	count_unheard(n, p, q.is_frozen);
 	q.is_short = q.is_short && o != NULL && o->allows_short_lease &&
 		     has_quick_leader(n) && !is_needed_for_quorum(n);
 	q.lease_ms = q.is_short			    ? LEASE_SHORT_MS
@@ -529,7 +544,9 @@ ask(struct node *n, struct lease *l)
 	send_to(n, alive_addr(n, l->peer),
 		&(struct packet){ false, l->id, l->peer, l->epoch,
 				  n->volumes.leases.nonce, n->now.mono_ms,
-				  LEASE_MS, may_be_short(n, l) });
+				  LEASE_MS, may_be_short(n, l),
+				  l->asks > UNANSWERED &&
+					  l->until_ms <= n->now.mono_ms });
 }
 
 static void
@@ -610,6 +627,7 @@ lease_report(struct node *n, struct volume_report *to)
 			   &n->step.arena) = (struct standby_status){
 			p->id,
 			.lapsed = p->lapsed,
+			.is_unheard = p->unheard == UNHEARD,
 			.is_final = p->lapsed && p->final_nonce != 0,
 			.missed_last_sync = p->predates_boot ||
 					    (p->lapsed && p->home_shuts_down &&

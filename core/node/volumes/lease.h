@@ -18,6 +18,9 @@
  * Both sides decide from their disks alone, so this works without managers. The
  * leader removes the guard of a standby that does not answer, and seals a
  * standby before it takes over: core/manager/homes/standbys.h.
+ * A home that can send but not receive keeps its standby's promise alive. Its
+ * requests therefore say when its tasks are frozen, and the standby reports
+ * that.
  *
  * When all hosts shut down, no leader may be left to do that. So a standby's
  * host records its own clean shutdown. After the boot, its standbys report

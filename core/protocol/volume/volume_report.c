@@ -99,6 +99,7 @@ TYPE(standby_status, "StandbyStatus",
 	U64(method, "Method", 111, OMIT),
 	STRING(method_why, "MethodWhy", 112, OMIT),
 	BOOL(missed_last_sync, "MissedLastSync", 113, OMIT),
+	BOOL(is_unheard, "IsUnheard", 130, OMIT),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS

@@ -127,6 +127,8 @@ struct standby_status {
 	 * release did not report it. */
 	bool lapsed;
 	uint64_t loss_ms, tail_ms;
+	/* The home requests leases, but receives none: its tasks are frozen. */
+	bool is_unheard;
 	bool is_final; /* it has the last sync of a home that has shut down */
 	bool is_late;  /* no sync has succeeded within its max_loss_ms */
 	/* This host or the home was shut down cleanly, and no sync followed. */

@@ -220,7 +220,7 @@ WRAP(struct standby_look, standbys_look, const struct homes_view *v,
 	struct standby_look l = __real_standbys_look(v, all, n);
 
 	l.status.lapsed |= planted_bug == BUG_NO_WAIT;
-	l.misses_request |= l.status.lapsed;
+	l.halts_tasks |= l.status.lapsed;
 	l.is_armed |= planted_bug == BUG_UNARMED && l.follows;
 	if (planted_bug == BUG_ANY_AGE)
 		l.status.loss_ms = 0;
