@@ -296,6 +296,19 @@ is_gone(const struct node *n, const struct sender *from,
 	return o != NULL && o->raft_id != m->from;
 }
 
+/* Any other manager would hand the leadership over again. */
+static bool
+is_fit_to_lead(const struct node *n)
+{
+	const struct node_object *o =
+		n->state != NULL ? state_get(n->state, OBJECT_NODE, n->node_id)
+				 : NULL;
+
+	return o != NULL && o->spec.role == ROLE_MANAGER &&
+	       o->spec.availability != NODE_DRAIN &&
+	       o->status.disk != DISK_FULL && !n->disk.full && !n->stop.asked;
+}
+
 void
 consensus_on_raft(struct node *n, const struct sender *from,
 		  const struct message *m)
@@ -313,6 +326,8 @@ consensus_on_raft(struct node *n, const struct sender *from,
 			force_new_cluster_say_gone(n, &from->route);
 		else if (!is_outsider(n, &msg))
 			raft_step(n->raft, &ev);
+		if (msg.type == RAFT_VOTE && is_fit_to_lead(n))
+			raft_offer_to_lead(n->raft, &msg);
 		if (msg.type == RAFT_SNAPSHOT)
 			snapshot_take(n);
 		if (msg.type == RAFT_APPEND)

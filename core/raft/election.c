@@ -53,6 +53,7 @@ raft_follow(struct raft *r, const struct raft_msg *m)
 	raft_become_follower(r, m->term, m->from);
 	r->followed = r->leader;
 	r->leader_heard_ms = r->now_ms;
+	r->has_asked = false;
 }
 
 static void
@@ -63,6 +64,7 @@ become_leader(struct raft *r)
 	check(r->durable_hard.vote == r->id);
 	r->role = RAFT_LEADER;
 	r->leader = r->id;
+	r->has_asked = false;
 	r->term_start = raft_log_last(&r->log) + 1;
 	raft_election_reset(r);
 	raft_replicate_start(r);
@@ -85,10 +87,13 @@ ask_all(struct raft *r, enum ask ask)
 		struct raft_peer *p = &r->peers[i];
 
 		m.to = p->id;
-		p->answered = p->granted = false;
+		if (pre)
+			m.transfer = r->has_asked && p->has_refused;
+		p->answered = p->granted = p->has_refused = false;
 		if (p->votes)
 			raft_send_held(r, &m);
 	}
+	r->has_asked = pre;
 }
 
 static enum raft_outcome
@@ -283,6 +288,8 @@ raft_on_voted(struct raft *r, const struct raft_msg *m)
 	uint64_t want = r->hard.term + m->pre;
 	enum raft_role asker = m->pre ? RAFT_PRE_CANDIDATE : RAFT_CANDIDATE;
 
+	if (p != NULL && m->pre && !m->ok)
+		p->has_refused = true;
 	if (p == NULL || r->role != asker || m->term != want || !p->votes)
 		return;
 	p->answered = true;

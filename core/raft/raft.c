@@ -303,7 +303,8 @@ on_recv(struct raft *r, const struct raft_msg *m)
 		raft_on_appended(r, m);
 		break;
 	case RAFT_TIMEOUT_NOW:
-		raft_on_timeout_now(r, m);
+		(r->role == RAFT_LEADER ? raft_on_offer
+					: raft_on_timeout_now)(r, m);
 		break;
 	case RAFT_SNAPSHOT:
 		raft_on_snapshot(r, m);

@@ -94,7 +94,9 @@ enum raft_msg_type {
 	RAFT_VOTED,
 	RAFT_APPEND, /* entries, or none: a heartbeat */
 	RAFT_APPENDED,
-	RAFT_TIMEOUT_NOW, /* campaign immediately: the leader hands over */
+	/* Campaign immediately: the leader hands over. To the leader, it is a
+	 * follower's request for that. */
+	RAFT_TIMEOUT_NOW,
 	/* a piece of the state, for a member that is far behind */
 	RAFT_SNAPSHOT,
 	RAFT_SNAPPED, /* how much of it was received */
@@ -106,9 +108,12 @@ struct raft_msg {
 	uint64_t from, to; /* raft IDs */
 	/* the sender's term; in a pre-vote, the one it would campaign in */
 	uint64_t term;
-	bool pre;      /* VOTE, VOTED */
-	bool transfer; /* VOTE: the leader asked for this election (3.10) */
-	bool ok;       /* VOTED: granted; APPENDED: the logs matched */
+	bool pre; /* VOTE, VOTED */
+	/* VOTE: the leader asked for this election (3.10). With pre: the
+	 * receiver refused the last one, and the sender still hears no leader.
+	 */
+	bool transfer;
+	bool ok; /* VOTED: granted; APPENDED: the logs matched */
 	/*
 	 * VOTE: the sender's last entry. APPEND: the entry before entries.
 	 * SNAPSHOT, SNAPPED: the last entry in the snapshot. APPENDED with ok:
@@ -252,6 +257,12 @@ int raft_can_remove(const struct raft *r, uint64_t id,
  * other member, is silent.
  */
 int raft_transfer(struct raft *r, uint64_t to);
+/*
+ * Call after raft_step() with m, if this member is fit to lead. If m shows that
+ * a voter reaches this member but not its leader, this member asks the leader
+ * to hand over. A broken link then leaves no member without a leader.
+ */
+void raft_offer_to_lead(struct raft *r, const struct raft_msg *m);
 /*
  * Tells a follower that the leader's process has ended (its host refuses
  * connections). The follower then votes for others, and campaigns within a

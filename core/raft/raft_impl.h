@@ -72,6 +72,7 @@ struct raft_peer {
 	/* removed, but informed of it until removed_until_ms */
 	bool removed;
 	bool answered, granted; /* its answer to a candidate */
+	bool has_refused;	/* the last pre-vote, in any term */
 	uint64_t removed_until_ms;
 	uint64_t next;	   /* the first entry to send */
 	uint64_t match;	   /* last index on its disk */
@@ -96,6 +97,8 @@ struct raft {
 	uint64_t leader;
 	uint64_t followed; /* the last leader that was heard, and when */
 	uint64_t leader_heard_ms;
+	bool has_asked;	   /* for pre-votes, since it last knew a leader */
+	uint64_t offer_ms; /* no raft_offer_to_lead() before this */
 	uint64_t commit;
 	/* time to campaign; for a leader, to check its quorum */
 	uint64_t election_due_ms;
@@ -219,6 +222,7 @@ void raft_read_lose(struct raft *r);
 
 /* ---- transfer.c --------------------------------------------------------- */
 void raft_transfer_tick(struct raft *r);
+void raft_on_offer(struct raft *r, const struct raft_msg *m);
 bool raft_transfer_next(struct raft *r, struct raft_msg *ret);
 void raft_hand_over_and_leave(struct raft *r);
 

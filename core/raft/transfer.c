@@ -8,6 +8,10 @@
 #include "core/base/check.h"
 #include "core/raft/raft_impl.h"
 
+#define OFFER_AGAIN_MS 10000
+/* If no member reaches all others, leadership must not circle all the time. */
+#define OFFER_BACK_MS 60000
+
 /* Returns the most up-to-date active voter, or NULL. */
 static struct raft_peer *
 best(struct raft *r)
@@ -81,6 +85,38 @@ raft_transfer_next(struct raft *r, struct raft_msg *ret)
 	r->transfer_sent = true;
 	*ret = timeout_now(r, p->id);
 	return true;
+}
+
+void
+raft_offer_to_lead(struct raft *r, const struct raft_msg *m)
+{
+	struct raft_msg offer = timeout_now(r, r->leader);
+
+	if (m->type != RAFT_VOTE || !m->pre || !m->transfer ||
+	    m->from == r->leader || !raft_is_voter(r, m->from) ||
+	    !raft_is_voter(r, r->id) || r->role != RAFT_FOLLOWER ||
+	    !raft_hears_leader(r) || r->now_ms < r->offer_ms)
+		return;
+	r->offer_ms = r->now_ms + OFFER_AGAIN_MS;
+	raft_send(r, &offer);
+}
+
+static bool
+hears_all_voters(const struct raft *r)
+{
+	for (uint32_t i = 0; i < r->peer_count; i++)
+		if (r->peers[i].votes && !raft_peer_is_active(r, &r->peers[i]))
+			return false;
+	return true;
+}
+
+/* The link may have recovered meanwhile. */
+void
+raft_on_offer(struct raft *r, const struct raft_msg *m)
+{
+	if (m->term == r->hard.term && !hears_all_voters(r) &&
+	    raft_transfer(r, m->from) == 0)
+		r->offer_ms = r->now_ms + OFFER_BACK_MS;
 }
 
 /* Called when the leader's own removal is committed. */

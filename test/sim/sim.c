@@ -253,6 +253,11 @@ live(struct world *w)
 		faults_stop(w);
 		wait_for_rest(w);
 	}
+	if (!w->failed && features_of(w->seed) == (WITH_DATA | WITH_STANDBYS) &&
+	    data_try_links(w)) {
+		faults_stop(w);
+		wait_for_rest(w);
+	}
 	if (!w->failed && features_of(w->seed) == WITH_DATA &&
 	    data_try_identity(w))
 		wait_for_rest(w);

@@ -660,6 +660,7 @@ void data_write(struct host *h, const struct container *c);
  * whether the cluster has to come to rest again. */
 bool data_try_outage(struct world *w);
 bool data_try_calm(struct world *w);
+bool data_try_links(struct world *w);
 bool data_try_shop(struct world *w);
 bool data_try_identity(struct world *w);
 void identity_check_order(struct host *h, const struct runner_order *o);

@@ -148,3 +148,64 @@ T(only_the_leader_can_transfer)
 	EQ(raft_role(m[i].raft), RAFT_CANDIDATE);
 	end();
 }
+
+/* Time passes while the messages between x and y are lost. */
+static void
+pass_without_link(uint64_t ms, uint32_t x, uint32_t y)
+{
+	for (uint64_t end_ms = now_ms + ms; now_ms < end_ms; now_ms += 50) {
+		for (uint32_t i = 0; i < member_count; i++) {
+			tick(i);
+			write_all(i);
+		}
+		while (wire_count > 0) {
+			struct wire *t = take_wire(0);
+			const uint32_t to = (uint32_t)slot_of(t->msg.to);
+
+			if ((BIT(slot_of(t->msg.from)) | BIT(to)) !=
+			    (BIT(x) | BIT(y))) {
+				deliver(t);
+				raft_offer_to_lead(m[to].raft, &t->msg);
+				collect(to);
+			}
+			wire_free(t);
+		}
+	}
+}
+
+T(the_member_that_reaches_both_ends_of_a_broken_link_leads)
+{
+	uint32_t lead, apart, between;
+	uint64_t term;
+
+	cluster(3);
+	lead = elect(0);
+	apart = (lead + 1) % 3;
+	between = (lead + 2) % 3;
+	pass(300, 0);
+	term = raft_term(m[lead].raft);
+	pass_without_link(4 * RAFT_ELECTION_MS + 500, lead, apart);
+	for (uint32_t i = 0; i < 3; i++)
+		EQ(raft_leader(m[i].raft), m[between].id);
+	pass_without_link(120000, lead, apart);
+	EQ(raft_term(m[between].raft), term + 1);
+	end();
+}
+
+T(a_link_that_fails_briefly_changes_no_leader)
+{
+	uint32_t lead, apart;
+	uint64_t term;
+
+	cluster(3);
+	lead = elect(0);
+	apart = (lead + 1) % 3;
+	term = raft_term(m[lead].raft);
+	for (int i = 0; i < 20; i++) {
+		pass(500, 0);
+		pass_without_link(3 * RAFT_ELECTION_MS / 2, lead, apart);
+	}
+	EQ(leader(0), (int)lead);
+	EQ(raft_term(m[lead].raft), term);
+	end();
+}
