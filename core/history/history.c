@@ -10,6 +10,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/references.h"
 #include "core/manager/remains.h"
+#include "core/manager/update/commands.h"
 #include "core/model/naming.h"
 
 static int
@@ -253,6 +254,7 @@ const struct feature history_feature = {
 	.changed = judge_changed,
 	.step = judge_step,
 	.part = &judge_part,
+	.report = &exec_report_type,
 	.handlers = handlers,
 	.problems = recovery_problems,
 	.amend = record_changes,

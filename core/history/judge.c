@@ -1,7 +1,7 @@
 /* judge.c - the leader's work on entries: a controller that stores each
  * verdict, and a part that runs the requests that entries wait for. */
 #include "core/base/str.h"
-#include "core/history/asker.h"
+#include "core/history/execs.h"
 #include "core/history/history.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/remains.h"
@@ -204,6 +204,7 @@ step(struct feature_node *n)
 	bool waits = false;
 	struct judge *j;
 
+	execs_step(n);
 	if (!asker_may_ask(n))
 		return;
 	j = feature_state(n->controllers, &history_feature);
@@ -223,9 +224,20 @@ step(struct feature_node *n)
 		self->retry_ms = n->now.mono_ms + pause_ms;
 }
 
+static uint64_t
+deadline(const struct feature_node *n)
+{
+	return min_u64(asker_deadline(n), execs_deadline(n));
+}
+
 const struct feature_part judge_part = {
-	.size = sizeof(struct asker),
+	.size = sizeof(struct history_part),
+	.init = execs_init,
+	.fini = execs_fini,
+	.leave = execs_step,
 	.step = step,
-	.deadline = asker_deadline,
+	.deadline = deadline,
+	.take_event = execs_take_event,
+	.report = execs_report,
 	.proposed = asker_proposed,
 };

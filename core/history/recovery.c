@@ -13,6 +13,7 @@
 #include "core/manager/controllers.h"
 #include "core/manager/homes/renewal.h"
 #include "core/manager/homes/source.h"
+#include "core/manager/update/commands.h"
 #include "core/manager/update/startup.h"
 #include "core/model/image/load.h"
 #include "core/model/image/pin.h"
@@ -25,7 +26,8 @@ struct way_back {
 	struct strings
 		kept; /* the names of the services that stay as they are */
 	enum point_standing point;
-	bool awaits_point; /* the decision depends on a point that is unknown */
+	/* The decision depends on a node that has not reported yet. */
+	bool awaits_report;
 };
 
 /* ---- whether and where --------------------------------------------------- */
@@ -144,7 +146,7 @@ weigh_data(const struct state *state, const struct stack_entry *e,
 					    "restore point that can be used",
 					    s->spec.name, source);
 	}
-	w->awaits_point = risk != NULL && w->point == POINT_IS_UNKNOWN;
+	w->awaits_report = risk != NULL && w->point == POINT_IS_UNKNOWN;
 	if (!reverts && w->kept.count > 0)
 		w->obstacle = arena_printf(
 			a, "the new image of %s may have upgraded its data",
@@ -219,6 +221,22 @@ find_way_forward(const struct control_env *env, struct entries all,
 	return w;
 }
 
+/* The command may be a migration. Afterwards, the new version may work, and the
+ * old one may not. So the rollback does not wait for it either. */
+static void
+spare_commands(const struct control_env *env, const struct stack_entry *e,
+	       struct way_back *w, struct arena *a)
+{
+	const struct user_commands c =
+		commands_in(env->controllers, e->stack, e->changed_at);
+
+	w->awaits_report |= env->now.mono_ms < c.unknown_until_ms;
+	if (c.service != NULL)
+		w->obstacle = arena_printf(
+			a, "a command is running in the new version of %s",
+			c.service);
+}
+
 static struct way_back
 find_way(const struct control_env *env, const struct stack_entry *e,
 	 struct arena *a)
@@ -233,6 +251,8 @@ find_way(const struct control_env *env, const struct stack_entry *e,
 					  last->author);
 	else if (w.to != NULL && w.to->state == NULL)
 		w.obstacle = "the earlier version was too large to be kept";
+	if (w.to != NULL && w.obstacle == NULL)
+		spare_commands(env, e, &w, a);
 	return w;
 }
 
@@ -491,7 +511,7 @@ recovery_run(struct control *c)
 		recovery_give_up(c, w.obstacle);
 		return;
 	}
-	if (w.awaits_point)
+	if (w.awaits_report)
 		return;
 	strings_add(&r.params.accept, c->a, "value");
 	r.params.message =

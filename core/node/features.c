@@ -83,6 +83,8 @@ features_take_event(struct node *n, const struct event *ev)
 		turn_to(&v, &rollout_feature)->take_event(&v, ev->upkeep);
 	if (ev->type == EVENT_HOST_CHECK)
 		turn_to(&v, &checks_feature)->take_event(&v, ev->host_check);
+	if (ev->type == EVENT_EXEC)
+		turn_to(&v, &history_feature)->take_event(&v, ev->exec);
 	if (ev->type == EVENT_PROXY)
 		turn_to(&v, &proxy_feature)->take_event(&v, ev->proxy);
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
+#include "core/manager/update/commands.h"
 #include "core/model/proxy/proxy.h"
 #include "core/protocol/host_check.h"
 #include "core/model/rollout.h"
@@ -43,6 +44,7 @@ struct pointer {
 static const struct pointer event_pointers[] = {
 	MODEL(event, api_event, api_event),
 	MODEL(event, description, node_description),
+	MODEL(event, exec, exec_news),
 	MODEL(event, findings, findings_body),
 	MODEL(event, host_check, host_check_result),
 	MODEL(event, proxy, proxy_report),

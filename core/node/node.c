@@ -285,6 +285,7 @@ take_event(struct node *n, const struct event *ev)
 	case EVENT_DOCTOR_CHECKED:
 		on_host(n, ev);
 		return;
+	case EVENT_EXEC:
 	case EVENT_FLOATING:
 	case EVENT_HOST_CHECK:
 	case EVENT_PROXY:

@@ -89,6 +89,7 @@ enum event_type {
 	EVENT_PROXY,	  /* how far the proxy is */
 	EVENT_HOST_CHECK, /* news of an EFFECT_HOST_CHECK */
 	EVENT_UPKEEP,	  /* ends an EFFECT_UPKEEP, unless the program exits */
+	EVENT_EXEC, /* a user's command in a container has started or ended */
 	EVENT_STOP, /* the daemon should exit; answered by EFFECT_STOPPED */
 	EVENT_HOST_DOWN, /* as EVENT_STOP, but the host shuts down, too */
 };
@@ -149,6 +150,7 @@ struct event {
 	const struct host_check_result *host_check; /* HOST_CHECK */
 	const struct call_result *result;	    /* RESULT */
 	const struct upkeep_reports *upkeep;	    /* UPKEEP */
+	const struct exec_news *exec;		    /* EXEC */
 	const char *trouble; /* PORT: the error; NULL: the port is usable */
 };
 

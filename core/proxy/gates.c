@@ -14,9 +14,8 @@
 #define TIMEOUT_MS 2000 /* before a gate that never opened is reported */
 #define URGENT_MAX 16	/* backends, while all answer */
 #define REPORTED_MAX 256
-#define GREETING_MS 15000   /* then it is given up, for the turn of others */
-#define UNAVAILABLE_MAX 300 /* greetings of a task that answers 503 */
-#define HUNG_MS 19000	    /* without an answer to a question */
+#define GREETING_MS 15000 /* then it is given up, for the turn of others */
+#define HUNG_MS 19000	  /* without an answer to a question */
 /* How long requests of a stopping task may keep all others waiting. */
 #define HOLD_UP_MS 10000
 
@@ -33,19 +32,16 @@ needs_greeting(const struct proxy_gate *g)
 	return g->is_unproved && g->host != NULL && !g->watch.is_greeted;
 }
 
-/* A program that answers 503 while it starts gets its visitors, and is asked
- * again until it is ready. */
-static bool
-is_unavailable(const struct proxy_gate *g)
+bool
+gate_responds(const struct proxy_gate *g)
 {
-	return g->watch.unavailable > 0 &&
-	       g->watch.unavailable < UNAVAILABLE_MAX;
+	return accepts(g) && !needs_greeting(g) && !g->watch.is_hung;
 }
 
 static bool
 works(const struct proxy_gate *g)
 {
-	return accepts(g) && !needs_greeting(g) && !g->watch.is_hung;
+	return gate_responds(g) && !g->is_held;
 }
 
 void
@@ -138,8 +134,6 @@ gate_question_ms(const struct proxy_gate *g)
 	if (needs_greeting(g) && accepts(g))
 		return w->rejected_ms +
 		       min_u64(w->rejections * UINT64_C(100), PAUSE_MAX_MS);
-	if (is_unavailable(g) && accepts(g))
-		return w->rejected_ms + PAUSE_MAX_MS;
 	return w->is_suspect && accepts(g) ? w->unsent_until_ms : UINT64_MAX;
 }
 
@@ -159,7 +153,7 @@ gate_note_question(struct proxy_gate *g, const struct bytes *answer,
 
 	if (w->asked_ms == 0)
 		w->asked_ms = now_ms;
-	if (answer == NULL && !needs_greeting(g) && !is_unavailable(g)) {
+	if (answer == NULL && !needs_greeting(g)) {
 		if (!w->is_suspect)
 			clear_suspicion(w);
 		w->is_hung = w->is_suspect && now_ms >= w->asked_ms + HUNG_MS;
@@ -167,11 +161,6 @@ gate_note_question(struct proxy_gate *g, const struct bytes *answer,
 	}
 	if (answer == NULL && now_ms < w->asked_ms + GREETING_MS)
 		return true;
-	if (needs_greeting(g) || is_unavailable(g))
-		w->unavailable =
-			answer != NULL && greeting_status(*answer) == 503
-				? w->unavailable + 1
-				: 0;
 	w->is_greeted |= answer != NULL && greeting_is_answered(g, *answer);
 	w->rejections += !w->is_greeted;
 	w->rejected_ms = now_ms;
@@ -182,7 +171,7 @@ gate_note_question(struct proxy_gate *g, const struct bytes *answer,
 uint64_t
 gate_look_ms(const struct proxy_gate *g, uint64_t now_ms)
 {
-	return needs_greeting(g) || is_unavailable(g)
+	return needs_greeting(g)
 		       ? now_ms + min_u64(PAUSE_MIN_MS +
 						  (now_ms - g->watch.asked_ms) /
 							  8,
@@ -245,15 +234,6 @@ closed_at_ms(const struct gate_watch *w)
 	return w->evidence.misses > 0 ? w->since_ms + TIMEOUT_MS : UINT64_MAX;
 }
 
-static void
-describe_unavailable(const struct proxy_backend *b, struct arena *a,
-		     struct strings *to)
-{
-	for (uint32_t i = 0; b->site != NULL && i < b->gates.count; i++)
-		if (is_unavailable(b->gates.v[i]) && to->count < REPORTED_MAX)
-			strings_add(to, a, b->site);
-}
-
 uint64_t
 gates_describe(const struct proxy_table *t, uint64_t now_ms, struct arena *a,
 	       struct proxy_report *r)
@@ -268,7 +248,7 @@ gates_describe(const struct proxy_table *t, uint64_t now_ms, struct arena *a,
 		if (works(g))
 			oldest_ms =
 				min_u64(oldest_ms, g->watch.evidence.proved_ms);
-		else if (g->is_unproved)
+		if (g->is_unproved && (!gate_responds(g) || g->delays_update))
 			(void)strings_remove(&r->news.reached, g->task_id);
 		if (at_ms > now_ms)
 			next_ms = min_u64(next_ms, at_ms);
@@ -278,8 +258,6 @@ gates_describe(const struct proxy_table *t, uint64_t now_ms, struct arena *a,
 			*array_push(&r->status.hung, a) = g->key;
 	}
 	r->news.connection_ms = oldest_ms != UINT64_MAX ? oldest_ms : 0;
-	for (uint32_t i = 0; i < t->backends.count; i++)
-		describe_unavailable(t->backends.v[i], a, &r->news.unavailable);
 	for (uint32_t i = 0; i < t->backends.count; i++)
 		if (is_stranded(t->backends.v[i]))
 			r->unfit = "has a proxy that cannot reach any task of "

@@ -35,6 +35,8 @@ bool gate_note_question(struct proxy_gate *g, const struct bytes *answer,
 			uint64_t now_ms);
 /* Returns when to look for the answer at the latest, or UINT64_MAX. */
 uint64_t gate_look_ms(const struct proxy_gate *g, uint64_t now_ms);
+/* Returns whether the task accepts connections, and does not hang. */
+bool gate_responds(const struct proxy_gate *g);
 /* Opens and closes gates. Returns whether any has changed. */
 bool gates_settle(struct proxy_table *t);
 /* Returns whether the task was lost with its host, and its requests still have

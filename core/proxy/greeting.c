@@ -92,21 +92,24 @@ greeting_is_answered(const struct proxy_gate *g, struct bytes answer)
 }
 
 bool
+greeting_has_root(const struct proxy_backend *b)
+{
+	return b->route.protocol != ROUTE_HTTPS &&
+	       b->route.protocol != ROUTE_H2C &&
+	       b->route.tls != ROUTE_TLS_PASSTHROUGH;
+}
+
+void
 greeting_write_root(const struct proxy_backend *b, struct buf *out)
 {
 	const char *host = str_or(b->host, PROXY_CHECK_HOST);
 	const char *path = strchr(b->site, '/');
 
-	if (b->route.protocol == ROUTE_HTTPS ||
-	    b->route.protocol == ROUTE_H2C ||
-	    b->route.tls == ROUTE_TLS_PASSTHROUGH)
-		return false;
 	buf_printf(out,
 		   "GET %s HTTP/1.1\r\nHost: %s\r\nX-Forwarded-Proto: "
-		   "https\r\nConnection: close\r\n\r\n",
+		   "https\r\nUser-Agent: swarm\r\nConnection: close\r\n\r\n",
 		   path != NULL && !b->route.strip ? path : "/",
 		   str_starts(host, "*.") ? host + 2 : host);
-	return true;
 }
 
 int

@@ -13,9 +13,11 @@ void greeting_write(const struct proxy_gate *g, struct buf *out);
  * counts. */
 bool greeting_is_answered(const struct proxy_gate *g, struct bytes answer);
 
+/* Returns whether b's tasks speak HTTP/1 without TLS. */
+bool greeting_has_root(const struct proxy_backend *b);
 /* Writes a GET for the path of b's first route, as the proxy would forward it.
- * Returns false unless its tasks speak HTTP/1 without TLS. */
-bool greeting_write_root(const struct proxy_backend *b, struct buf *out);
+ */
+void greeting_write_root(const struct proxy_backend *b, struct buf *out);
 #define GREETING_STATUS_LEN 12 /* "HTTP/1.1 200" */
 /* Returns the answer's status, or 0 if it has none. */
 int greeting_status(struct bytes answer);

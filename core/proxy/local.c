@@ -85,6 +85,7 @@ renew(struct feature_node *n)
 	o.items = all.tasks;
 	o.silent = all.silent;
 	o.watched = self->watches.stacks;
+	o.changing = self->watches.changing;
 	o.leave_ms = self->leaves_until_ms != 0 ? PROXY_LEAVE_MS
 						: self->watches.leave_ms;
 	if (all.hash != self->base_hash) {
@@ -185,12 +186,13 @@ proxy_orders_for(struct feature_node *leader, const char *node_id)
 	const struct proxy_watches orders = {
 		c->watches.stacks,
 		n != NULL ? leaving_limit_ms(leader->state, n) : 0,
-		n != NULL &&
-			leaving_is_in_dns(leader->state, n, leader->now.wall_ns)
+		n != NULL && leaving_is_in_dns(leader->state, n,
+					       leader->now.wall_ns),
+		.changing = c->watches.changing
 	};
 
-	return orders.stacks.count > 0 || orders.leave_ms != 0 ||
-			       orders.is_in_dns
+	return orders.stacks.count > 0 || orders.changing.count > 0 ||
+			       orders.leave_ms != 0 || orders.is_in_dns
 		       ? model_dup(&proxy_watches_type, &orders, leader->arena)
 		       : NULL;
 }

@@ -714,7 +714,7 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 		for (uint32_t k = 0; k < all.count; k++) {
 			struct route_row row =
 				row_of(&c, &certs, &v, &all.v[k]);
-			struct objection o;
+			struct objection o, answers;
 
 			row.service = s->spec.name;
 			row.has_new_version =
@@ -722,8 +722,9 @@ proxy_check_deployed(const struct control_env *env, struct object_span services,
 			judge(&v, s, rules_fault(&v, s, &shared), &row);
 			judge_maintenance(&v, &row);
 			o = objection_of(&row, a);
-			if (o.weight == 0)
-				o = verify_available(&v, s, &all.v[k]);
+			answers = verify_answers(&v, s, &all.v[k]);
+			if (o.weight <= OBJECTION_WARNS && answers.weight != 0)
+				o = answers;
 			if (o.weight == 0)
 				o = verify_cuts(&v, s);
 			if (o.weight > ret.weight)

@@ -274,7 +274,7 @@ proxies_step(struct controllers *m, struct plan *p)
 	struct cluster *to;
 
 	readiness_step(p);
-	verify_step(m);
+	changing_step(m, p);
 	leaving_step(m, p);
 	if (!wanted && c->proxy == NULL)
 		return;
@@ -306,6 +306,8 @@ proxies_changed(struct controllers *m, const struct change *c)
 
 	if (c->type == OBJECT_TASK)
 		return is_routed(c->before) != is_routed(c->after) ||
+		       (has_proxies(m->state) &&
+			changing_is_news(c->before, c->after)) ||
 		       (c->after != NULL &&
 			((const struct task *)c->after)->status.is_unproved);
 	if (has_proxies(m->state))
@@ -320,7 +322,7 @@ proxies_changed(struct controllers *m, const struct change *c)
 const struct feature proxy_feature = {
 	.name = "proxy",
 	.size = sizeof(struct proxy_controller),
-	.fini = verify_fini,
+	.fini = changing_fini,
 	.handlers = proxy_handlers,
 	.problems = proxy_problems,
 	.check_deployed = proxy_check_deployed,

@@ -87,7 +87,7 @@ bool readiness_is_open(const struct state *state, const struct service *s,
 		       int64_t now_ns);
 void readiness_step(struct plan *p);
 
-/* ---- verify.c: fails an update that breaks a route ----------------------- */
+/* ---- changing.c ---------------------------------------------------------- */
 
 /* The state of the leader's controller. */
 struct proxy_controller {
@@ -95,13 +95,19 @@ struct proxy_controller {
 	struct proxy_watches watches;
 	uint64_t leaving_hash; /* of all nodes' orders from leaving.c */
 };
-void verify_fini(void *controller);
-void verify_step(struct controllers *m);
-/* Warns if the route's new version answers 503. */
+void changing_fini(void *controller);
+/* Returns whether this change of a task may affect the answers of its stack. */
+bool changing_is_news(const struct task *before, const struct task *after);
+void changing_step(struct controllers *m, struct plan *p);
+
+/* ---- verify.c: fails an update that breaks a route ----------------------- */
+
+/* Returns whether s is being updated, and its routes decide the outcome. */
+bool verify_applies(const struct service *s);
+/* Objects to a deployment after which the route's own path fails. */
 struct survey;
-struct objection verify_available(const struct survey *v,
-				  const struct service *s,
-				  const struct route_spec *r);
+struct objection verify_answers(const struct survey *v, const struct service *s,
+				const struct route_spec *r);
 /* Warns if the latest update of s has cut off requests: see cuts.h. */
 struct objection verify_cuts(const struct survey *v, const struct service *s);
 struct update_doubt verify_update(const struct plan *p, const struct service *s,

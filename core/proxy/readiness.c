@@ -11,6 +11,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
@@ -117,6 +118,20 @@ readiness_is_open(const struct state *state, const struct service *s,
 	return false;
 }
 
+/* Returns why the proxies hold t back although they reach it, or NULL. */
+static const char *
+held_text(struct plan *p, const struct task *t)
+{
+	const struct state *s = p->m->state;
+	const struct survey v = survey_of(s, p->m, p->now, &p->arena);
+	const struct task_verdict x = task_verdict(
+		&v, state_get(s, OBJECT_SERVICE, t->service_id), t);
+
+	return x.sample != NULL && x.sample->is_held
+		       ? arena_printf(&p->arena, "not ready yet: %s", x.why)
+		       : NULL;
+}
+
 static const char *
 complaint(const struct task *t, const struct tally *v, int64_t given_up_ns,
 	  struct arena *a)
@@ -174,7 +189,10 @@ judge(struct plan *p, const struct task *t)
 			plan_wake_at(p, p->now.wall_ns + steps[i] - age_ns);
 	if (age_ns < SAY_NS || task_is_unreachable(t))
 		return;
-	err = complaint(t, &v, age_ns >= timeout ? timeout : 0, &p->arena);
+	err = age_ns < timeout ? held_text(p, t) : NULL;
+	err = err
+		      ?: complaint(t, &v, age_ns >= timeout ? timeout : 0,
+				   &p->arena);
 	if (str_eq(err, t->status.err))
 		return;
 	to = plan_edit(p, plan_track(p, t));

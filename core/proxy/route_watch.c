@@ -5,25 +5,8 @@
 
 /* Each of these spans is half a count short, so jitter adds no count to it. */
 #define WINDOW_MS 9500
-#define LATEST_MS 2500
 #define BEFORE_MS 20000
 #define BEFORE_ENOUGH 20 /* answers; older ones would only blur the picture */
-
-#define ANSWERS_MIN 5	 /* fewer prove nothing */
-#define FAILING_MS 8000	 /* a program may answer 503 while it warms up */
-#define SETTLED_MS 11000 /* the window has no answer of an old task then */
-#define PENDING_MAX_MS 45000
-
-/* A route is not broken while it keeps enough of its former good answers,
- * because the errors then belong to additional requests. */
-static const struct threshold {
-	uint64_t errors_per_good;
-	uint64_t good_divisor; /* it keeps at most 1/N of them */
-} almost_all = { 9, 5 },
-  /* If the route's own path fails, uploads and static files may still work. */
-	most = { 2, 2 };
-
-/* ---- a proxy ------------------------------------------------------------- */
 
 void
 route_watch_count(struct route_counts *w, struct route_answers since,
@@ -37,8 +20,6 @@ route_watch_count(struct route_counts *w, struct route_answers since,
 	};
 	if (since.good + since.errors > 0)
 		w->answer_ms = now_ms;
-	if (!w->is_on && since.good > since.errors)
-		w->has_root = false;
 	w->open = open;
 	w->open_before = min_u64(w->open_before, open);
 }
@@ -92,30 +73,11 @@ route_watch_set(struct route_counts *w, bool is_on)
 	w->is_on = is_on;
 }
 
-static bool
-is_bad(struct route_answers x, const struct threshold *t)
-{
-	return x.errors > 0 && x.errors >= t->errors_per_good * x.good;
-}
-
-bool
-route_watch_is_suspect(const struct route_counts *w)
-{
-	return w->is_on && is_bad(answers_within(w, LATEST_MS), &most);
-}
-
 void
 route_watch_note_root(struct route_counts *w, int status)
 {
 	w->has_root = true;
 	w->root_status = status;
-}
-
-/* The status is forgotten once the visitors get good answers again. */
-bool
-route_watch_is_unavailable(const struct route_counts *w)
-{
-	return w->has_root && w->root_status == 503;
 }
 
 /* Any path may answer 404 or redirect while all others fail. But if few answers
@@ -128,8 +90,9 @@ describe_root(const struct route_counts *w, struct route_watch *to)
 	to->root_fails = status / 100 == 5;
 	to->root_is_cut_off = status == 0 || status == 502 || status == 504;
 	to->root_errs = to->root_fails && !to->root_is_cut_off && status != 503;
-	to->root_works = status / 100 == 2 ||
-			 (!to->root_fails && w->before.good < ANSWERS_MIN);
+	to->root_works =
+		status / 100 == 2 ||
+		(!to->root_fails && w->before.good < WATCH_ANSWERS_MIN);
 }
 
 struct route_watch *
@@ -137,7 +100,7 @@ route_watch_describe(const struct route_counts *w, struct arena *a)
 {
 	struct route_watch r = { w->before, w->expected,
 				 answers_within(w, WINDOW_MS),
-				 .latest = answers_within(w, LATEST_MS) };
+				 .latest = answers_within(w, WATCH_LATEST_MS) };
 
 	if (!w->is_on)
 		return NULL;
@@ -149,64 +112,4 @@ route_watch_describe(const struct route_counts *w, struct arena *a)
 	if (w->open > w->open_before)
 		r.quiet_ms = w->counts[0].at_ms - w->answer_ms;
 	return arena_dup(a, &r, sizeof(r));
-}
-
-/* ---- the leader ---------------------------------------------------------- */
-
-static bool
-has_worked(const struct route_watch *sum)
-{
-	return sum->before.good > 0 && sum->before.errors <= sum->before.good;
-}
-
-static enum watch_verdict
-judge_answers(const struct route_watch *sum, uint64_t settled_ms)
-{
-	const bool is_quiet = sum->latest.good + sum->latest.errors == 0;
-	const struct threshold *t = sum->root_fails ? &most : &almost_all;
-
-	/* Requests wait for a new program that does not listen yet. */
-	if (is_quiet && sum->quiet_ms > 0 &&
-	    sum->quiet_ms + LATEST_MS >= settled_ms)
-		return WATCH_PENDING;
-	/* The request for the route's own path may still be under way. */
-	if (!is_bad(is_quiet ? sum->window : sum->latest,
-		    settled_ms < SETTLED_MS ? &most : t))
-		return WATCH_FINE;
-	if (settled_ms < SETTLED_MS)
-		return WATCH_PENDING;
-	if (sum->window.good * t->good_divisor > sum->expected)
-		return WATCH_FINE;
-	return is_bad(sum->window, t) && sum->window.errors >= ANSWERS_MIN &&
-			       sum->failing_ms >= FAILING_MS
-		       ? WATCH_BROKEN
-		       : WATCH_PENDING;
-}
-
-enum watch_verdict
-route_watch_judge(const struct route_watch *sum, uint64_t settled_ms,
-		  bool is_starting)
-{
-	enum watch_verdict verdict;
-
-	if (!has_worked(sum) || sum->root_works)
-		return WATCH_FINE;
-	/* The update is waiting for the health check anyway. */
-	if (is_starting && !sum->root_errs)
-		return WATCH_FINE;
-	verdict = judge_answers(sum, settled_ms);
-	return verdict == WATCH_PENDING && !is_starting &&
-			       settled_ms >= PENDING_MAX_MS
-		       ? WATCH_FINE
-		       : verdict;
-}
-
-enum symptom
-route_watch_symptom(const struct route_watch *sum)
-{
-	if (sum->root_errs)
-		return SYMPTOM_ERRORS;
-	if (sum->root_is_cut_off)
-		return SYMPTOM_BAD_GATEWAY;
-	return sum->root_fails ? SYMPTOM_UNAVAILABLE : SYMPTOM_ERRORS;
 }

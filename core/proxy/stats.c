@@ -18,7 +18,7 @@ static const struct column {
 } known[] = {
 	{ "stot", { AT(begun) } },
 	{ "hrsp_1xx", { AT(answered) } },
-	{ "hrsp_2xx", { AT(answered) } },
+	{ "hrsp_2xx", { AT(answered), AT(successes) } },
 	{ "hrsp_3xx", { AT(answered) } },
 	{ "hrsp_4xx", { AT(answered) } },
 	{ "hrsp_5xx", { AT(answered), AT(errors) } },

@@ -20,6 +20,7 @@ struct stats_line {
 	/* Responses that the server has not finished, of which HAProxy counts
 	 * some twice; and those that the server has aborted midway. */
 	uint64_t failures, server_aborts;
+	uint64_t successes; /* answers of 2xx */
 };
 struct stats {
 	struct stats_line *v;

@@ -31,7 +31,8 @@ struct proxy_order {
 	int64_t at_ns;		/* the time for which certificates are chosen */
 	bool is_urgent;		/* see checks_are_urgent() */
 	struct strings watched; /* stacks: see route_watch.h */
-	const char *next_id;	/* of a successor that waits; or empty */
+	struct changing_stacks changing; /* see samples.h */
+	const char *next_id; /* of a successor that waits; or empty */
 	int64_t next_pid;
 	const char *former_id; /* of the proxy before this one; or empty */
 	int64_t former_pid;
@@ -54,6 +55,8 @@ struct proxy_gate {
 	/* Set by the caller: whether the gate should get requests, and whether
 	 * the running worker has it. */
 	bool is_open, is_added;
+	/* See samples.h: it gets no requests; it does not count as reached. */
+	bool is_held, delays_update;
 	struct gate_watch { /* see gates.h */
 		struct evidence evidence;
 		int code;	   /* of the last knock */
@@ -61,12 +64,11 @@ struct proxy_gate {
 		bool is_knocked;   /* an answer is awaited */
 		bool is_cut;	   /* its requests were aborted */
 		uint64_t begun, answered; /* by HAProxy's last count */
-		bool is_suspect;   /* requests began, and none was answered */
-		uint64_t asked_ms; /* 0: no question is open */
-		bool is_hung;	   /* it accepts, but answers no request */
-		bool is_greeted;   /* it has answered in its protocol */
-		unsigned unavailable; /* greetings in a row that got 503 */
-		unsigned rejections;  /* greetings without such an answer */
+		bool is_suspect;     /* requests began, and none was answered */
+		uint64_t asked_ms;   /* 0: no question is open */
+		bool is_hung;	     /* it accepts, but answers no request */
+		bool is_greeted;     /* it has answered in its protocol */
+		unsigned rejections; /* greetings without such an answer */
 		uint64_t rejected_ms;
 		uint64_t unsent_until_ms; /* the pause after a failure to ask */
 	} watch;
@@ -77,6 +79,38 @@ struct proxy_drain {
 	const char *task_id, *server;
 	bool holds_up;	   /* new requests wait for its successor */
 	uint64_t since_ms; /* for the caller */
+};
+
+/* The samples of a route at one task: see samples.h. */
+struct task_sample {
+	struct proxy_gate *gate;
+	uint64_t status; /* the latest; 0: none yet */
+	uint64_t sent_ms, noted_ms, unsent_until_ms;
+	uint64_t failing_since_ms; /* 0: it is not failing */
+	/* When it first answered as in sample_is_error() since it last worked,
+	 * or 0; and the version of its stack then. */
+	uint64_t erred_ms, erred_version;
+	struct visitor_counts {
+		uint64_t answered, errors, successes;
+	} visitors;	  /* by HAProxy's last count */
+	bool is_open;	  /* a request is under way */
+	bool is_late;	  /* see sample_note_late() */
+	bool is_doubted;  /* another request is due */
+	bool is_baseline; /* the next status is that from before a change */
+	bool has_worked;
+	bool serves_visitors;	  /* although it is failing */
+	bool is_held, is_excused; /* see struct route_sample */
+};
+
+/* What the samples of all its tasks have shown about a route. */
+struct route_history {
+	uint64_t version; /* of its stack, as last ordered; or 0 */
+	uint64_t first_good_version;
+	uint64_t good_status;	/* the latest; or 0 */
+	uint64_t status_before; /* the same, when the version changed */
+	bool is_changing, worked_before;
+	bool warms_up;	    /* its errors have ended without a deployment */
+	bool has_recovered; /* a task began to answer; traffic.c clears it */
 };
 
 struct proxy_backend {
@@ -93,6 +127,8 @@ struct proxy_backend {
 	const char *site;  /* the first route that has it: see route_name() */
 	const char *stack; /* of its service; or NULL */
 	bool is_resting;   /* a route of it answers 503 on purpose */
+	LIST_OF(struct task_sample) samples;
+	struct route_history history;
 };
 
 /* A line of routes.map; see haproxy.cfg. */

@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/proxy/gates.h"
+#include "core/proxy/samples.h"
 
 #define SLOTS 12
 #define SLOT_MS 300000
@@ -23,6 +24,8 @@
  * and without errors, or after an hour without any. */
 #define GOOD_MIN 20
 #define QUIET_MS 60000
+/* Without any requests, it ends sooner if the route's own path answers. */
+#define UNVISITED_MS 300000
 
 #define STALL_ABORTS 5
 #define STALL_MS 20000
@@ -42,6 +45,7 @@ struct failure {
 /* Since the last answer of a task. */
 struct stall {
 	uint64_t begun, aborts, since_ms;
+	uint64_t heard; /* the aborts that have caused samples */
 	bool is_stalled;
 };
 
@@ -159,9 +163,32 @@ answers_between(const struct stats_line *was, const struct stats_line *is)
 	return (struct route_answers){ all - errors, errors };
 }
 
+/* Without visitors, only a sample can show that a failure has ended. */
 static void
-count_site(struct site *s, const struct proxy_backend *b,
-	   const struct counters *is, uint64_t now_ms)
+hear_samples(struct site *s, struct proxy_backend *b, uint64_t now_ms)
+{
+	const uint64_t status = samples_status(b);
+
+	if (b->is_resting || b->history.has_recovered) {
+		s->failure = (struct failure){ 0 };
+		s->stall = (struct stall){ 0 };
+	}
+	b->history.has_recovered = false;
+	if (status >= SAMPLE_HTTP && status < 500 &&
+	    now_ms >= s->failure.error_ms + UNVISITED_MS)
+		s->failure.percent = 0;
+	for (uint32_t i = 0; i < b->samples.count; i++)
+		b->samples.v[i].is_doubted |= s->stall.aborts > s->stall.heard;
+	s->stall.heard = s->stall.aborts;
+	s->watch.has_root = false;
+	if (status != 0)
+		route_watch_note_root(&s->watch,
+				      status >= SAMPLE_HTTP ? (int)status : 0);
+}
+
+static void
+count_site(struct site *s, struct proxy_backend *b, const struct counters *is,
+	   uint64_t now_ms)
 {
 	const uint64_t section = net_item_hash(b->section, strlen(b->section));
 	struct counters now = *is;
@@ -178,10 +205,7 @@ count_site(struct site *s, const struct proxy_backend *b,
 	judge_silence(&s->stall, &s->last, &now, now_ms);
 	route_watch_count(&s->watch, answers_between(&s->last.own, &now.own),
 			  growth(now.tasks.answered, now.tasks.begun), now_ms);
-	if (b->is_resting) {
-		s->failure = (struct failure){ 0 };
-		s->stall = (struct stall){ 0 };
-	}
+	hear_samples(s, b, now_ms);
 	s->section = section;
 	s->last = now;
 }
@@ -243,8 +267,12 @@ update_gates(struct proxy_table *t, const struct map *sums, struct arena *a)
 						   g->server));
 			struct counters *sum = sum_of(&gates, g->key, a);
 
-			if (server != NULL)
-				add_line(&server->own, &sum->own);
+			if (server == NULL)
+				continue;
+			add_line(&server->own, &sum->own);
+			if (k < b->samples.count)
+				sample_note_visitors(&b->samples.v[k],
+						     &server->own);
 		}
 	}
 	for (uint32_t i = 0; i < t->gates.count; i++) {
@@ -292,7 +320,7 @@ traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 	sum_up(all, &sums, &a);
 	update_gates(t, &sums, &a);
 	for (uint32_t i = 0; i < t->backends.count; i++) {
-		const struct proxy_backend *b = t->backends.v[i];
+		struct proxy_backend *b = t->backends.v[i];
 		const struct site *was;
 		struct site *s;
 
@@ -319,14 +347,6 @@ traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 	tr->sites.count = sites.count;
 }
 
-struct route_counts *
-traffic_watch(struct traffic *tr, const char *site)
-{
-	struct site *s = site != NULL ? find_site(tr, site) : NULL;
-
-	return s != NULL ? &s->watch : NULL;
-}
-
 void
 traffic_reloaded(struct traffic *tr)
 {
@@ -343,12 +363,12 @@ traffic_describe(const struct traffic *tr, struct arena *a,
 		struct route_traffic sum = {
 			s->name, .failing_percent = s->failure.percent,
 			.is_stalled = s->stall.is_stalled,
-			.watch = route_watch_describe(&s->watch, a)
+			.watch = route_watch_describe(&s->watch, a),
+			.root_works = s->watch.has_root &&
+				      s->watch.root_status / 100 == 2
 		};
 		int64_t latency_ms = 0;
 
-		if (route_watch_is_unavailable(&s->watch))
-			strings_add(&ret->unavailable, a, s->name);
 		for (size_t k = 0; k < SLOTS; k++) {
 			sum.requests += s->slots[k].requests;
 			sum.errors += s->slots[k].errors;

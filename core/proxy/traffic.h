@@ -4,7 +4,8 @@
  *
  * A route is failing if many requests get a 5xx status for some time. It is
  * stalled if clients give up while its tasks answer no requests. Later
- * responses clear both states.
+ * responses clear both states, and so does a sample (samples.h) that shows a
+ * recovery.
  */
 #ifndef CORE_PROXY_TRAFFIC_H
 #define CORE_PROXY_TRAFFIC_H
@@ -27,8 +28,6 @@ struct traffic {
  * them. */
 void traffic_count(struct traffic *tr, struct proxy_table *t, struct stats all,
 		   uint64_t now_ms);
-/* Returns NULL if the route has had no requests. Valid until the next count. */
-struct route_counts *traffic_watch(struct traffic *tr, const char *site);
 /* A new worker counts from 0. */
 void traffic_reloaded(struct traffic *tr);
 /* The names in ret are valid until the next count. */

@@ -1,69 +1,45 @@
 /*
  * verify.c - judges an update after which a route that worked answers almost
- * only 5xx: see route_watch.h and core/manager/update/policy.h. It applies to
- * services with Compose's rules, and looks at all routes of their stack,
- * because a route often leads to the stack's own web server, which the update
- * does not change.
+ * only 5xx: see core/manager/verdict/regression.h and
+ * core/manager/update/policy.h. It applies to services with Compose's rules,
+ * and looks at all routes of their stack, because a route often leads to the
+ * stack's own web server, which the update does not change.
  */
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
+#include "core/manager/update/commands.h"
 #include "core/manager/update/startup.h"
-#include "core/manager/verdict/verdict.h"
+#include "core/manager/verdict/regression.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/proxy/proxy.h"
-#include "core/proxy/route_watch.h"
 #include "core/state/tags.h"
 
 /* For a route that is not ready, in a stack without data. */
 #define ALLOWANCE_NS (60 * NS_PER_S)
 
 static bool
-is_verified(const struct service *s)
+has_rollback_rules(const struct service *s)
+{
+	return !str_empty(service_stack(s)) &&
+	       behavior_has(&s->spec.labels, BEHAVIOR_VERIFIES_ROUTES) &&
+	       update_config_or_usual(s->spec.update)->failure_action !=
+		       FAILURE_CONTINUE;
+}
+
+bool
+verify_applies(const struct service *s)
 {
 	return s->update_status != NULL &&
 	       s->update_status->state == UPDATE_UPDATING &&
 	       s->moving.count == 0 && s->stopped_at == 0 &&
-	       !str_empty(service_stack(s)) &&
-	       behavior_has(&s->spec.labels, BEHAVIOR_VERIFIES_ROUTES) &&
-	       update_config_of(s)->failure_action != FAILURE_CONTINUE;
-}
-
-/* ---- the stacks that are watched ----------------------------------------- */
-
-void
-verify_fini(void *controller)
-{
-	arena_fini(&((struct proxy_controller *)controller)->arena);
-}
-
-void
-verify_step(struct controllers *m)
-{
-	struct proxy_controller *c = feature_state(m, &proxy_feature);
-	owned(arena_fini) struct arena a = { 0 };
-	struct strings stacks = { 0 };
-
-	state_each (struct service, s, m->state, OBJECT_SERVICE)
-		if (state_cluster(m->state)->proxy != NULL && is_verified(s) &&
-		    !strings_has(&stacks, service_stack(s)))
-			strings_add(&stacks, &a, service_stack(s));
-	if (strings_equal(&stacks, &c->watches.stacks))
-		return;
-	arena_fini(&c->arena);
-	c->watches.stacks = strings_copy(&stacks, &c->arena);
-	m->has_new_orders = true;
+	       has_rollback_rules(s);
 }
 
 /* ---- the verdict --------------------------------------------------------- */
-
-struct settling {
-	uint64_t ms;
-	bool is_starting;
-};
 
 static int64_t
 start_period_ns(const struct task *t)
@@ -75,17 +51,48 @@ start_period_ns(const struct task *t)
 		       : 0;
 }
 
-/* Lowers to->ms to the age of the newest task of s. Returns false if a task has
- * not started, is within its start period, or has still to be replaced. */
-static bool
-is_settled(const struct plan *p, const struct service *s, struct settling *to)
+/* Returns the failure of a new task of s that the proxies hold back, or NULL.
+ */
+static const struct route_sample *
+held_failure(const struct survey *v, const struct service *s)
 {
-	const struct state *state = p->m->state;
-	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	const struct task_span all =
+		state_tasks_of_service(v->state, s->head.id);
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct task *t = all.v[i];
-		int64_t age_ns = p->now.wall_ns - t->status.applied_at;
+		const struct route_sample *x =
+			task_is_wanted(t) && t->status.is_unproved &&
+					controllers_is_current(v->state, s, t)
+				? task_verdict(v, s, t).sample
+				: NULL;
+
+		if (x != NULL && x->is_held && x->is_failing)
+			return x;
+	}
+	return NULL;
+}
+
+/* Lowers to->ms to the age of the newest task of s. Returns false if a task has
+ * not started, is within its start period, or has still to be replaced. A held
+ * task stops the update, and so stands for all. */
+static bool
+is_settled(const struct survey *v, const struct service *s, struct settling *to)
+{
+	const struct state *state = v->state;
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+	const struct route_sample *held = held_failure(v, s);
+
+	to->allowance_ms = max_u64(
+		to->allowance_ms,
+		(uint64_t)(update_config_of(s)->monitor_ns / NS_PER_MS));
+	if (held != NULL) {
+		to->ms = min_u64(to->ms, held->failing_ms);
+		return true;
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		int64_t age_ns = v->now.wall_ns - t->status.applied_at;
 
 		if (!task_is_wanted(t))
 			continue;
@@ -107,7 +114,7 @@ is_settled(const struct plan *p, const struct service *s, struct settling *to)
 
 /* The update of s, and the routes of one service of its stack. */
 struct inquiry {
-	const struct plan *p;
+	const struct survey *v;
 	const struct service *s, *routed;
 	struct settling since;
 	struct arena *a;
@@ -147,20 +154,20 @@ is_healthy(struct signs own, struct signs all)
 /* The answers may come from any new container that listens. Only a service that
  * the policy applies to has a deployment that ends a long wait. */
 static struct policy_facts
-facts_of(const struct inquiry *q, const struct route_watch *w)
+facts_of(const struct inquiry *q, enum symptom symptom)
 {
-	const struct state *state = q->p->m->state;
+	const struct state *state = q->v->state;
 	const char *stack = service_stack(q->s);
 	struct signs all = { 0 }, own = { 0 };
 	struct startup u;
 
 	tags_each (struct service, x, state, SERVICES_OF_STACK, stack)
-		if (is_verified(x))
+		if (verify_applies(x))
 			add_signs(state, x, &all);
-	if (is_verified(q->routed))
+	if (verify_applies(q->routed))
 		add_signs(state, q->routed, &own);
 	return (struct policy_facts){
-		route_watch_symptom(w),
+		symptom,
 		.has_listened = !all.is_silent,
 		.is_healthy = is_healthy(own, all),
 		.is_overdue = q->since.ms >=
@@ -178,12 +185,12 @@ facts_of(const struct inquiry *q, const struct route_watch *w)
 static bool
 is_suspect(const struct inquiry *q)
 {
-	const struct state *state = q->p->m->state;
+	const struct state *state = q->v->state;
 	const struct strings direct = depends_names(q->routed, q->a);
 
 	if (q->since.is_starting || q->s == q->routed)
 		return true;
-	if (is_verified(q->routed))
+	if (verify_applies(q->routed))
 		return false;
 	if (strings_has(&direct, q->s->spec.name))
 		return true;
@@ -191,56 +198,101 @@ is_suspect(const struct inquiry *q)
 		const struct service *x =
 			state_named(state, OBJECT_SERVICE, direct.v[i]);
 
-		if (x != NULL && is_verified(x))
+		if (x != NULL && verify_applies(x))
 			return false;
 	}
 	return true;
 }
 
-static void
-judge_broken(const struct inquiry *q, const struct route_traffic *t,
-	     struct update_doubt *to)
+/* The route may lead to a web server in front of the application. Unlike a
+ * database, that application has dependencies of its own. */
+static bool
+is_application(const struct inquiry *q, const struct service *x)
 {
-	const struct policy_facts f = facts_of(q, t->watch);
-	const enum policy_action action = policy_decide(f);
-	const struct route_answers *x = &t->watch->window;
+	const struct strings direct = depends_names(q->routed, q->a);
 
-	to->is_pending |= action != POLICY_ACCEPT;
-	if (action == POLICY_WAIT)
+	for (uint32_t i = 0; i < direct.count; i++) {
+		const struct service *next =
+			state_named(q->v->state, OBJECT_SERVICE, direct.v[i]);
+
+		if (next != NULL && depends_names(next, q->a).count > 0 &&
+		    startup_shares_image(x, next))
+			return true;
+	}
+	return startup_shares_image(x, q->routed);
+}
+
+static bool
+is_application_only(const struct inquiry *q)
+{
+	tags_each (struct service, x, q->v->state, SERVICES_OF_STACK,
+		   service_stack(q->s))
+		if (verify_applies(x) && !is_application(q, x))
+			return false;
+	return true;
+}
+
+static const char *
+failure_text(const char *route, const struct regression *r, struct arena *a)
+{
+	return arena_printf(
+		a, "%s worked before, but %s%s", route, r->evidence,
+		r->symptom != SYMPTOM_ERRORS
+			? ""
+			: ". If it needs a migration, run that first: swarm "
+			  "compose run --build SERVICE COMMAND. If it needs "
+			  "time "
+			  "to start, answer 503 meanwhile, or add a health "
+			  "check "
+			  "with a start_period. To deploy without this check, "
+			  "set "
+			  "deploy.update_config.failure_action to continue");
+}
+
+static void
+judge_broken(const struct inquiry *q, const char *route,
+	     const struct regression *r, struct update_doubt *to)
+{
+	const struct policy_facts f = facts_of(q, r->symptom);
+	const enum policy_action action = policy_decide(f);
+	const struct user_commands c = commands_in(
+		q->v->m, service_stack(q->s), q->s->update_status->started_at);
+
+	if (action == POLICY_ACCEPT)
+		return;
+	to->is_pending = true;
+	if (c.service != NULL)
+		to->waits =
+			arena_printf(q->a,
+				     "%s answers with errors, but a command "
+				     "is still running in %s",
+				     route, c.service);
+	else if (action == POLICY_WAIT)
 		to->waits = arena_printf(
-			q->a, "%s answers %s", t->route,
+			q->a, "%s answers %s", route,
 			f.symptom == SYMPTOM_UNAVAILABLE
 				? "503, so its application is not ready yet"
 				: "with errors, and a new container is not "
 				  "listening yet");
-	else if (action != POLICY_ACCEPT && is_suspect(q))
-		to->failure = arena_printf(
-			q->a,
-			"%s worked before, but has now returned a 5xx status "
-			"for %llu of %llu requests",
-			t->route, (unsigned long long)x->errors,
-			(unsigned long long)(x->errors + x->good));
+	else if (q->v->now.mono_ms >= c.unknown_until_ms && is_suspect(q))
+		to->failure = failure_text(route, r, q->a);
 }
 
 static void
-judge_routes(const struct inquiry *q, struct update_doubt *to)
+judge_routes(struct inquiry q, struct update_doubt *to)
 {
-	const struct survey v =
-		survey_of(q->p->m->state, q->p->m, q->p->now, q->a);
-	const struct route_specs all = routes_of(q->routed->spec.endpoint);
+	const struct route_specs all = routes_of(q.routed->spec.endpoint);
 
+	q.since.is_application_only = is_application_only(&q);
 	for (uint32_t i = 0; i < all.count && to->failure == NULL; i++) {
-		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
-		const enum watch_verdict verdict =
-			t.watch != NULL
-				? route_watch_judge(t.watch, q->since.ms,
-						    q->since.is_starting)
-				: WATCH_FINE;
+		const struct application_verdict x =
+			application_verdict(q.v, q.routed, &all.v[i]);
+		const struct regression r = regression_of(&x, q.since, q.a);
 
 		to->is_watched = true;
-		to->is_pending |= verdict == WATCH_PENDING;
-		if (verdict == WATCH_BROKEN)
-			judge_broken(q, &t, to);
+		to->is_pending |= r.verdict == WATCH_PENDING;
+		if (r.verdict == WATCH_BROKEN)
+			judge_broken(&q, x.traffic.route, &r, to);
 	}
 }
 
@@ -264,20 +316,22 @@ verify_update(const struct plan *p, const struct service *s, struct arena *a)
 	const struct state *state = p->m->state;
 	struct update_doubt ret = { 0 };
 	struct settling since = { .ms = UINT64_MAX };
+	struct survey v;
 	bool is_starting;
 
-	if (!is_verified(s) || state_cluster(state)->proxy == NULL)
+	if (!verify_applies(s) || state_cluster(state)->proxy == NULL)
 		return ret;
-	if (!is_settled(p, s, &since)) {
+	v = survey_of(state, p->m, p->now, a);
+	if (!is_settled(&v, s, &since)) {
 		/* No change announces the end of a start period. */
 		ret.is_watched = has_starting_task(state, s);
 		return ret;
 	}
 	is_starting = since.is_starting;
 	state_each (struct service, x, state, OBJECT_SERVICE)
-		if (is_verified(x) &&
+		if (verify_applies(x) &&
 		    str_eq(service_stack(x), service_stack(s)) &&
-		    !is_settled(p, x, &since))
+		    !is_settled(&v, x, &since))
 			return ret;
 	/* The service that is not healthy gets the blame. */
 	if (since.is_starting && !is_starting)
@@ -285,40 +339,90 @@ verify_update(const struct plan *p, const struct service *s, struct arena *a)
 	state_each (struct service, x, state, OBJECT_SERVICE)
 		if (routes_of(x->spec.endpoint).count > 0 &&
 		    str_eq(service_stack(x), service_stack(s)))
-			judge_routes(&(struct inquiry){ p, s, x, since, a },
+			judge_routes((struct inquiry){ &v, s, x, since, a },
 				     &ret);
 	return ret;
 }
 
-/* With a passing health check, the 503 is taken to be deliberate. */
-struct objection
-verify_available(const struct survey *v, const struct service *s,
-		 const struct route_spec *r)
-{
-	const char *name = route_name(r, v->a);
-	struct signs all = { 0 }, own = { 0 };
-	bool is_unavailable = false;
+/* ---- the end of a deployment --------------------------------------------- */
 
-	for (uint32_t i = 0; i < v->serving.count; i++)
-		is_unavailable |=
-			v->serving.v[i].news != NULL &&
-			strings_has(&v->serving.v[i].news->unavailable, name);
-	if (!is_unavailable)
-		return (struct objection){ 0 };
+static bool
+is_recent(const struct survey *v, const struct service *s)
+{
+	return s->update_status != NULL &&
+	       v->now.wall_ns - s->update_status->completed_at < ALLOWANCE_NS;
+}
+
+/* A passing health check shows that a 503 is deliberate, or that the route's
+ * own path, if it has never worked, is not in use. The allowance covers the
+ * first start of a database. */
+static struct objection
+object_to_failure(const struct survey *v, const struct service *s,
+		  const struct route_sample *x, const char *text)
+{
+	struct signs all = { 0 }, own = { 0 };
+	const char *busy =
+		commands_in(v->m, service_stack(s), s->head.updated_at).service;
+	bool is_excused;
+
 	add_signs(v->state, s, &own);
-	tags_each (struct service, x, v->state, SERVICES_OF_STACK,
+	tags_each (struct service, other, v->state, SERVICES_OF_STACK,
 		   service_stack(s))
-		if (x->update_status != NULL &&
-		    v->now.wall_ns - x->update_status->completed_at <
-			    ALLOWANCE_NS)
-			add_signs(v->state, x, &all);
+		if (is_recent(v, other))
+			add_signs(v->state, other, &all);
+	is_excused = x->is_excused || is_healthy(own, all);
+	if (x->status == 503)
+		text = arena_printf(v->a,
+				    "%s: its application has not finished "
+				    "starting, or is closed for maintenance",
+				    text);
+	if (!sample_is_error(x->status))
+		return (struct objection){
+			OBJECTION_WARNS, text,
+			.max_wait_ns = is_excused ? NS_PER_S : ALLOWANCE_NS
+		};
+	if (!has_rollback_rules(s) || x->is_excused ||
+	    (is_excused && x->earlier_status == 0))
+		return (struct objection){ OBJECTION_WARNS, text,
+					   .max_wait_ns = NS_PER_S };
+	return (struct objection){
+		OBJECTION_FAILS, text,
+		arena_printf(
+			v->a,
+			"the change was applied, but %s; see: swarm service "
+			"logs %s. If it needs a migration, run that now: "
+			"swarm compose exec SERVICE COMMAND",
+			text, s->spec.name),
+		busy != NULL ? POLICY_PATIENCE_NS : ALLOWANCE_NS
+	};
+}
+
+struct objection
+verify_answers(const struct survey *v, const struct service *s,
+	       const struct route_spec *r)
+{
+	const struct application_verdict x = application_verdict(v, s, r);
+	const char *url = route_url(r, v->a);
+	const char *text;
+
+	if (x.failure != NULL)
+		return object_to_failure(
+			v, s, x.failure,
+			arena_printf(v->a, "%s %s", url,
+				     sample_text(x.failure, v->a)));
+	if (x.is_unsampled) {
+		text = arena_printf(v->a, "%s has not answered yet", url);
+		return (struct objection){ OBJECTION_WAITS, text, text,
+					   POLICY_PATIENCE_NS };
+	}
+	if (x.refusal == NULL || !is_recent(v, s))
+		return (struct objection){ 0 };
 	return (struct objection){
 		OBJECTION_WARNS,
-		arena_printf(v->a,
-			     "%s answers 503: its application has not finished "
-			     "starting, or is closed for maintenance",
-			     route_url(r, v->a)),
-		.max_wait_ns = is_healthy(own, all) ? NS_PER_S : ALLOWANCE_NS
+		arena_printf(v->a, "%s %s, but answered %llu before", url,
+			     sample_text(x.refusal, v->a),
+			     (unsigned long long)x.refusal->earlier_status),
+		.max_wait_ns = 1
 	};
 }
 

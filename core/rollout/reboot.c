@@ -4,17 +4,23 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/system.h"
+#include "core/manager/verdict/verdict.h"
+#include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/proxy/public_dns.h"
 #include "core/rollout/advance_impl.h"
 
 #define REPORT_MS 20000 /* a path may be on a file server that hangs */
+#define FAILING_PART                                                           \
+	5 /* of the timeout: a task that fails for longer stays so */
 
 /* ---- services ------------------------------------------------------------ */
 
+/* A task counts as running only if it answers on its routes. */
 struct tally {
 	uint64_t wanted, running, here;
+	struct task_verdict fault; /* of a task that does not answer */
 };
 
 static struct tally
@@ -23,12 +29,22 @@ tally_of(const struct turn *t, const struct service *s)
 	const struct task_span all =
 		state_tasks_of_service(t->x->state, s->head.id);
 	struct tally sum = { 0 };
+	struct survey v = { 0 };
 
+	if (routes_of(s->spec.endpoint).count > 0)
+		v = survey_of(t->x->state, t->x->f->env->controllers,
+			      t->x->f->env->now, t->x->a);
 	for (size_t i = 0; i < all.count && s->job == NULL; i++) {
 		const bool wanted = task_is_wanted(all.v[i]);
-		const bool runs =
-			wanted && state_task_runs(t->x->state, all.v[i]);
+		bool runs = wanted && state_task_runs(t->x->state, all.v[i]);
+		const struct task_verdict x =
+			runs ? task_verdict(&v, s, all.v[i])
+			     : (struct task_verdict){ 0 };
 
+		if (x.why != NULL) {
+			sum.fault = x;
+			runs = false;
+		}
 		sum.wanted += wanted;
 		sum.running += runs;
 		sum.here += runs && str_eq(all.v[i]->node_id, t->h->node_id);
@@ -49,8 +65,11 @@ reboot_obstacle(const struct turn *t)
 		    sum.wanted > sum.running)
 			return arena_printf(t->x->a,
 					    "service %s runs only here, and "
-					    "its other tasks have not started",
-					    s->spec.name);
+					    "its other tasks %s",
+					    s->spec.name,
+					    sum.fault.why != NULL
+						    ? "do not answer"
+						    : "have not started");
 	}
 	return NULL;
 }
@@ -61,6 +80,21 @@ reboot_inhibitor(const struct turn *t)
 	return t->is_inhibited ? "a program blocks its shutdown: run "
 				 "\"systemd-inhibit --list\" there"
 			       : NULL;
+}
+
+/* A site may depend on any service of its stack. */
+static bool
+has_stack_here(const struct turn *t, const struct service *s)
+{
+	const struct task_span all =
+		state_tasks_of_node(t->x->state, t->h->node_id);
+
+	for (size_t i = 0; i < all.count && *service_stack(s) != '\0'; i++)
+		if (task_is_wanted(all.v[i]) &&
+		    str_eq(kvs_get(&all.v[i]->service_labels, STACK_LABEL),
+			   service_stack(s)))
+			return true;
+	return false;
 }
 
 static void
@@ -75,7 +109,8 @@ note_services(const struct turn *t)
 		const struct service *s = all.v[i];
 		const struct tally sum = tally_of(t, s);
 
-		if (sum.here > 0)
+		if (sum.here > 0 || (routes_of(s->spec.endpoint).count > 0 &&
+				     has_stack_here(t, s)))
 			r->services.v[r->services.count++] =
 				(struct rollout_service){
 					arena_strdup(t->x->a, s->head.id),
@@ -84,9 +119,10 @@ note_services(const struct turn *t)
 	}
 }
 
-/* Tasks that did not run before the drain are not awaited. */
+/* Tasks that did not run before the drain are not awaited. Sets *ret_failing_ms
+ * if a task runs, but fails. */
 static const char *
-missing_tasks(const struct turn *t)
+missing_tasks(const struct turn *t, uint64_t *ret_failing_ms)
 {
 	const struct task *proxy = proxy_task_on(t->x->state, t->h->node_id);
 	const struct rollout *r = t->x->r;
@@ -102,11 +138,19 @@ missing_tasks(const struct turn *t)
 		if (s == NULL)
 			continue;
 		sum = tally_of(t, s);
-		if (sum.running < min_u64(sum.wanted, r->services.v[i].running))
-			return arena_printf(
-				t->x->a, "service %s has %llu of %llu tasks",
-				s->spec.name, (unsigned long long)sum.running,
-				(unsigned long long)sum.wanted);
+		if (sum.running >=
+		    min_u64(sum.wanted, r->services.v[i].running))
+			continue;
+		if (sum.fault.sample != NULL)
+			*ret_failing_ms = sum.fault.sample->failing_ms;
+		if (sum.fault.why != NULL)
+			return arena_printf(t->x->a,
+					    "in a task of service %s, %s",
+					    s->spec.name, sum.fault.why);
+		return arena_printf(
+			t->x->a, "service %s has %llu of %llu tasks",
+			s->spec.name, (unsigned long long)sum.running,
+			(unsigned long long)sum.wanted);
 	}
 	return NULL;
 }
@@ -352,11 +396,16 @@ continue_settling(const struct turn *t)
 static void
 continue_returning(const struct turn *t)
 {
+	uint64_t failing_ms = 0;
+	const char *missing = missing_tasks(t, &failing_ms);
 	const char *why = is_half_time(t) && is_copying(t)
-				  ? missing_tasks(t)
-				  : str_or(drain_awaits(t), missing_tasks(t));
+				  ? missing
+				  : str_or(drain_awaits(t), missing);
 
-	if (why != NULL || !turn_is_back(t))
+	if (min_u64(failing_ms, t->x->f->still_ms) >
+	    (uint64_t)(t->x->r->spec.timeout_ns / NS_PER_MS) / FAILING_PART)
+		turn_fail(t, missing);
+	else if (why != NULL || !turn_is_back(t))
 		turn_wait(t, why);
 	else if (t->x->f->still_ms >= ROLLOUT_SETTLE_MS)
 		turn_move(t, HOST_DONE, NULL);

@@ -18,6 +18,7 @@
 #include "core/proxy/config.h"
 #include "core/proxy/cuts.h"
 #include "core/proxy/gates.h"
+#include "core/proxy/samples.h"
 #include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
 #include "exec/os/fs.h"
@@ -58,7 +59,7 @@ struct proxy_driver {
 	struct probes probes;
 	struct pulse pulse;
 	struct questions questions;
-	struct sample sample;
+	struct sampler sampler;
 	struct traffic traffic;
 	struct cuts cuts;
 	struct balancers balancers;
@@ -94,7 +95,7 @@ forget(struct proxy_driver *d)
 	fs_closep(&d->dir);
 	probes_fini(&d->probes);
 	questions_fini(&d->questions);
-	sample_fini(&d->sample);
+	sampler_fini(&d->sampler);
 	cuts_fini(&d->cuts);
 	arena_fini(&d->retired_arena);
 	*d = (struct proxy_driver){ .dir = -1,
@@ -121,6 +122,8 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 		forget(d);
 	else
 		proxy_inherit(t, d->wanted);
+	if (t != NULL)
+		samples_inherit(t, d->wanted);
 	if (t != NULL && d->wanted != NULL &&
 	    !strings_equal(&t->order.watched, &d->wanted->order.watched))
 		d->count_ms = 0;
@@ -485,12 +488,20 @@ cut_lost(struct proxy_driver *d)
 }
 
 static void
+check_tasks(struct proxy_driver *d)
+{
+	wake_at(d, questions_step(&d->questions, d->wanted));
+	wake_at(d, sampler_step(&d->sampler, d->wanted));
+	samples_settle(d->wanted);
+	if (gates_settle(d->wanted))
+		d->apply_ms = 0;
+}
+
+static void
 work(struct proxy_driver *d, struct arena *a)
 {
 	wake_at(d, probes_step(&d->probes, d->wanted));
-	wake_at(d, questions_step(&d->questions, d->wanted));
-	if (gates_settle(d->wanted))
-		d->apply_ms = 0;
+	check_tasks(d);
 	if (d->serves)
 		wake_at(d, pulse_step(&d->pulse, d->wanted, d->dir));
 	if (pulse_is_doubtful(&d->pulse))
@@ -500,14 +511,11 @@ work(struct proxy_driver *d, struct arena *a)
 	cut_lost(d);
 	if (d->count_ms <= clock_mono_ms()) {
 		count_requests(d);
-		wake_at(d, questions_step(&d->questions, d->wanted));
-		sample_step(&d->sample, d->wanted, &d->traffic);
+		check_tasks(d);
 		d->count_ms =
 			clock_mono_ms() + (d->wanted->order.watched.count > 0
 						   ? WATCH_COUNT_MS
 						   : TRAFFIC_COUNT_MS);
-		if (gates_settle(d->wanted))
-			d->apply_ms = 0;
 	}
 	wake_at(d, d->count_ms);
 	wake_at(d, d->serves ? min_u64(d->apply_ms, d->pulse.look_ms)
@@ -554,6 +562,7 @@ describe(struct proxy_driver *d, struct arena *a, struct proxy_report *r)
 					 t->certs.v[i]->refusal);
 	if (t == d->wanted)
 		r->news.rules = t->rules;
+	samples_describe(t, a, &r->news);
 	wake_at(d, gates_describe(t, clock_mono_ms(), a, r));
 }
 

@@ -7,7 +7,8 @@ settings. Each side has one host, and they take turns. Ours is protected, so its
 time includes a restore point, and its visitor comes through a route.
 
 A release begins with the command. Its wait is the longest time between two good
-answers. Compose does not undo a bad release, so those are only ours."""
+answers. Compose does not undo a bad release, so those are only ours. The last
+one has no visitors: its outage is measured at a port that bypasses the route."""
 import contextlib
 import glob
 import http.client
@@ -27,6 +28,7 @@ sys.path.append(HERE + "/cases/data")
 import beside  # noqa: E402
 
 ROUNDS = hosts.rounds(3)
+UNVISITED_S, SIDE_PORT = 25, 8080
 HOST, ENOUGH_S = "shop.test", 120
 MODULES = "django asgiref sqlparse pytz gunicorn psycopg2 pkg_resources packaging"
 COMPOSE = """name: shop
@@ -91,8 +93,9 @@ elif sys.argv[1:] == ["worker"]:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     signal.pause()
 """
-BAD = {"crash": ("urlpatterns =", "assert __name__ == '__main__'\nurlpatterns =", 10),
-       "500": ("from orders", "from odrers", 30)}
+BAD = {"crash": ("urlpatterns =", "assert __name__ == '__main__'\nurlpatterns =", 10, 80),
+       "500": ("from orders", "from odrers", 5, 80),
+       "500 without visitors": ("from orders", "from ordres", 5, SIDE_PORT)}
 
 
 def fill_python(rootfs):
@@ -114,14 +117,14 @@ def fill_python(rootfs):
 class Visitor(Meanwhile):
     """Each request has its own connection, and waits for no other."""
 
-    def __init__(self, ip):
+    def __init__(self, ip, port):
         super().__init__()
-        self.ip, self.answers, self.threads = ip, [], []
+        self.ip, self.port, self.answers, self.threads = ip, port, [], []
 
     def visit(self):
         text = None
         with contextlib.suppress(OSError, http.client.HTTPException), \
-                contextlib.closing(http.client.HTTPConnection(self.ip, timeout=35)) as h:
+                contextlib.closing(http.client.HTTPConnection(self.ip, self.port, 35)) as h:
             h.request("GET", "/", headers={"Host": HOST})
             answer = h.getresponse()
             text = answer.read().decode() if answer.status == 200 else None
@@ -158,9 +161,9 @@ class Side:
         beside.write(self.host, SHOP % self.version, "shop.py")
         beside.write(self.host, f"GREETING={self.greeting}\n", ".env")
 
-    def release(self, what, command, change, status=0):
+    def release(self, what, command, change, status=0, port=80):
         """Notes the failed requests, the wait, and the time until text()."""
-        with Visitor(self.host.ip) as v:
+        with Visitor(self.host.ip, port) as v:
             v.await_steady(self.text())
             change()
             began = time.monotonic()
@@ -196,7 +199,8 @@ def sides(c):
             beside.load_layout(host, layouts[name], f"localhost/{name}:1")
     # Like ours, Compose builds the image that three services share only once.
     return (Side("ours", ours, "swarm compose up -d", "swarm compose up -d --build",
-                 f'x-routes: [{{host: {HOST}, port: 80, tls: "off"}}]'),
+                 f'x-routes: [{{host: {HOST}, port: 80, tls: "off"}}]\n'
+                 f'    ports: ["{SIDE_PORT}:80"]'),
             Side("Compose", theirs, "docker compose up -d",
                  "docker compose build web && docker compose up -d", 'ports: ["80:80"]'))
 
@@ -218,13 +222,14 @@ def measure():
             for s in both:
                 s.release("new variable", s.up, lambda: s.edit(greeting=1))
                 s.release("new code", s.build, lambda: s.edit(version=1))
-        for what, goal in ("new code", "at most 1.2"), ("new variable", ""):
+        for what, goal in ("new code", "at most 0.6"), ("new variable", ""):
             mine, compose = (report(what, s) for s in both)
             say(f"{what}: until it answers, ours / Compose", f"{mine / compose:.2f}", goal)
         ours.release("rollback", "swarm rollback", lambda: ours.edit(version=-1))
         report("rollback", ours)
-        for name, (good, bad, limit) in BAD.items():
+        for name, (good, bad, limit, port) in BAD.items():
+            time.sleep(UNVISITED_S * (port == SIDE_PORT))
             ours.release(name, ours.build, lambda: beside.write(
-                ours.host, SHOP.replace(good, bad) % "bad", "shop.py"), status=1)
+                ours.host, SHOP.replace(good, bad) % "bad", "shop.py"), status=1, port=port)
             say(f"bad release, {name}: the old one answers after",
                 f"{ours.figures(name)[1]:.1f} s", f"at most {limit}")

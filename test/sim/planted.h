@@ -44,6 +44,10 @@ enum bug {
 	/* in clusters with records */
 	BUG_IMPATIENT,
 	BUG_DOWNGRADES,
+	BUG_NO_SAMPLES,
+	BUG_NO_WARM_UP,
+	BUG_KILLS_COMMAND,
+	BUG_POLLS,
 	/* in clusters with data */
 	BUG_OLD_COPY,
 	BUG_SEAL,

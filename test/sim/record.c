@@ -343,6 +343,8 @@ trial(struct world *w)
 		world_fail(w, "outcome: the stack is not removed");
 	if (!w->failed && admin_leader(w) != NULL)
 		upgrade_trial(w);
+	if (!w->failed && admin_leader(w) != NULL)
+		site_trial(w);
 }
 
 static void

@@ -2,6 +2,7 @@
 #ifndef TEST_SIM_RECORD_H
 #define TEST_SIM_RECORD_H
 
+#include "core/model/proxy/proxy.h"
 #include "test/sim/models.h"
 
 #define RECORD_STACK "rec"
@@ -21,5 +22,11 @@ void upgrade_trial(struct world *w);
 void upgrade_note_task(struct container *c, const struct task *t);
 /* Decides when the container becomes ready, or exits. */
 void upgrade_begin_run(struct world *w, struct container *c);
+
+/* ---- deploy/site.c ------------------------------------------------------- */
+
+void site_trial(struct world *w);
+/* During that trial, sends the samples of h's proxy, and adds them to r. */
+void site_sample(struct host *h, struct arena *a, struct proxy_report *r);
 
 #endif

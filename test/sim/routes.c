@@ -10,9 +10,12 @@
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/route.h"
+#include "core/proxy/config.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/rules.h"
+#include "core/proxy/samples.h"
 #include "core/proxy/table.h"
+#include "test/sim/record.h"
 #include "test/sim/sim.h"
 
 /* ---- the user ------------------------------------------------------------ */
@@ -149,6 +152,7 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 	r.news.rules = h->proxy->rules;
 	if (h->proxy_fault != PROXY_IS_REFUSED)
 		r.news.reached = strings_copy(&h->proxy->unproved, &a);
+	site_sample(h, &a, &r);
 	host_give(h, &(struct event){ EVENT_PROXY, .proxy = &r });
 	if (h->proxy != NULL && h->proxy->order.next_pid != 0)
 		hand_over(h, &a);
@@ -168,10 +172,16 @@ on_checked(struct world *w, void *ctx, uint64_t arg)
 }
 
 void
+routes_report_soon(struct host *h)
+{
+	world_at(h->w, h, h->w->us, on_applied, h, 0);
+}
+
+void
 routes_set_fault(struct host *h, enum proxy_fault fault)
 {
 	if (h->proxy_fault != fault)
-		world_at(h->w, h, h->w->us, on_applied, h, 0);
+		routes_report_soon(h);
 	h->proxy_fault = fault;
 }
 
@@ -190,6 +200,10 @@ routes_take_order(struct host *h, const struct effect *e)
 	if (h->proxy == NULL)
 		world_at(h->w, h, h->w->us + EVIDENCE_REPORT_MS * US_PER_MS,
 			 on_checked, h, 0);
+	if (t != NULL && h->proxy != NULL)
+		proxy_inherit(t, h->proxy);
+	if (t != NULL)
+		samples_inherit(t, h->proxy);
 	routes_forget(h);
 	h->proxy = t;
 	world_at(h->w, h, h->w->us + dice(h->w, 300 * US_PER_MS), on_applied, h,

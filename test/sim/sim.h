@@ -336,6 +336,7 @@ struct world {
 	bool keeps_cuts;    /* the end of an earlier partition heals nothing */
 	int64_t skipped_ns; /* all wall clocks are ahead by this */
 	struct data *data;  /* NULL: the cluster has none */
+	struct site *site;  /* deploy/site.c; or NULL */
 	struct upgrade *upgrade; /* deploy/upgrade.c; or NULL */
 	struct deploys *deploys; /* NULL: no user deploys versions */
 	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
@@ -627,6 +628,7 @@ const char *routes_labels(struct world *w); /* of the cluster, as JSON; or "" */
 void routes_take_order(struct host *h, const struct effect *e);
 void checks_take_order(struct host *h, const struct host_check_order *o);
 void routes_set_fault(struct host *h, enum proxy_fault fault);
+void routes_report_soon(struct host *h);
 void routes_forget(struct host *h);
 bool routes_lead_to(const struct host *h, const char *task_id);
 const char *routes_rest(struct world *w, const struct state *st, char *why,

@@ -10,11 +10,16 @@
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/verdict/verdict.h"
+#include "core/model/compose_names.h"
 #include "core/model/floating.h"
 #include "core/model/naming.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/status.h"
 #include "core/protocol/volume.h"
+#include "core/state/tags.h"
+
+#define WARM_UP_MS 60000 /* for which a site may fail after a move */
 
 enum step_state {
 	STEP_BUSY = 1,
@@ -165,7 +170,38 @@ add_unstarted(struct watch *w, const struct task *t)
 			task_waits_for_service(t);
 }
 
-/* Adds a step unless the slot's task runs. */
+/* Adds a step if a task of the routed service s has stopped answering since the
+ * task moved was created, or shortly before. */
+static void
+add_site(struct watch *w, const struct service *s, const struct task *moved)
+{
+	const struct task_span all =
+		state_tasks_of_service(w->v.state, s->head.id);
+	const int64_t age_ms =
+		(w->v.now.wall_ns - moved->head.created_at) / NS_PER_MS;
+	struct survey v;
+
+	if (routes_of(s->spec.endpoint).count == 0)
+		return;
+	v = survey_of(w->v.state, w->v.m, w->v.now, &w->v.arena);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+		const struct task_verdict x =
+			task_is_wanted(t) ? task_verdict(&v, s, t)
+					  : (struct task_verdict){ 0 };
+
+		if (x.sample == NULL ||
+		    (x.sample->is_failing && x.sample->earlier_status == 0) ||
+		    (int64_t)x.sample->failing_ms > age_ms + WARM_UP_MS)
+			continue;
+		add(w, slot_name(w, s->spec.name, t->slot),
+		    x.sample->failing_ms < WARM_UP_MS ? STEP_BUSY : STEP_STUCK,
+		    x.why);
+	}
+}
+
+/* Adds a step unless the slot's task runs, and the sites of its stack answer.
+ */
 static void
 add_slot(struct watch *w, const struct service *s, uint64_t slot)
 {
@@ -173,8 +209,16 @@ add_slot(struct watch *w, const struct service *s, uint64_t slot)
 				       ? claim_task(w->v.state, s, slot)
 				       : NULL;
 
-	if (t != NULL && t->status.state < TASK_RUNNING)
+	if (t == NULL)
+		return;
+	if (t->status.state < TASK_RUNNING)
 		add_unstarted(w, t);
+	else if (*service_stack(s) == '\0')
+		add_site(w, s, t);
+	else
+		tags_each (struct service, x, w->v.state, SERVICES_OF_STACK,
+			   service_stack(s))
+			add_site(w, x, t);
 }
 
 /* ---- moves --------------------------------------------------------------- */

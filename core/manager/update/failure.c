@@ -11,16 +11,18 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/feature.h"
 #include "core/manager/spec_change.h"
+#include "core/manager/update/commands.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/policy.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/update/startup.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 
 /* How long a task that is left running although it is unhealthy may take. */
 #define STALL_NS (60 * NS_PER_S)
-#define DOUBT_MS 500 /* between two questions to a feature */
+#define DOUBT_MS 250 /* between two questions to a feature */
 
 bool
 update_failed_in(const struct work *k, const struct slot *slot)
@@ -252,6 +254,15 @@ roll_back(struct work *k, const struct task *t)
 	if (!revision_has_earlier(k->s) || k->s->moving.count > 0) {
 		update_pause(k, t,
 			     "; there is no earlier spec to roll back to");
+		return false;
+	}
+	if (behavior_has(&k->s->spec.labels, BEHAVIOR_VERIFIES_ROUTES) &&
+	    commands_in(k->m, service_stack(k->s),
+			k->s->update_status->started_at)
+			    .service != NULL) {
+		update_pause(k, t,
+			     "; it is not rolled back, because a command is "
+			     "running in the new version");
 		return false;
 	}
 	if (revision_earlier(k->m->state, k->s, &k->p->arena, &to, &e) < 0 ||

@@ -199,6 +199,7 @@ survey_traffic(const struct survey *v, const struct route_spec *r)
 		sum.failing_percent =
 			max_u64(sum.failing_percent, x->failing_percent);
 		sum.is_stalled |= x->is_stalled;
+		sum.root_works |= x->root_works;
 		if (x->watch == NULL)
 			continue;
 		if (sum.watch == NULL)

@@ -33,10 +33,12 @@ enum application_fault {
 struct application_verdict {
 	enum site_state state;
 	enum application_fault fault;
-	const char *why;    /* NULL if it is up */
-	uint64_t answering; /* the tasks that are ready, and are not failing */
-	/* A request of the cluster is under way, or has failed only once. */
-	bool is_in_doubt;
+	const char *why; /* NULL if it is up */
+	/* From the proxies' own requests; see core/proxy/samples.h. */
+	bool is_unsampled; /* a task has not answered one yet */
+	/* The failure that has lasted longest, even if only for a moment; and a
+	 * 4xx status where the former version had a better one. Or NULL. */
+	const struct route_sample *failure, *refusal;
 	struct reach reach;
 	struct route_traffic traffic;
 };
@@ -63,6 +65,16 @@ struct route_verdict {
 struct route_verdict route_verdict(const struct survey *v,
 				   const struct service *s,
 				   const struct route_spec *r);
+
+/* The share of one running task in the verdicts on its service's routes. */
+struct task_verdict {
+	const char *why;		   /* NULL: it answers on all of them */
+	const struct route_sample *sample; /* NULL if only visitors fail */
+};
+struct task_verdict task_verdict(const struct survey *v,
+				 const struct service *s, const struct task *t);
+/* Returns "answers 500", or the like. */
+const char *sample_text(const struct route_sample *x, struct arena *a);
 
 /* The two halves of route_verdict(), for callers that need only one. */
 struct application_verdict application_verdict(const struct survey *v,

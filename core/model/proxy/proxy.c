@@ -84,10 +84,31 @@ LOCAL_TYPE(route_watch, "RouteWatch",
 	BOOL(root_works, "RootWorks", 7, 0));
 #undef THIS
 
+#define THIS struct route_sample
+LOCAL_TYPE(route_sample, "RouteSample",
+	STRING(route, "Route", 1, 0),
+	STRING(task_id, "TaskID", 2, 0),
+	U64(status, "Status", 3, 0),
+	U64(earlier_status, "EarlierStatus", 4, 0),
+	BOOL(is_failing, "IsFailing", 5, 0),
+	U64(failing_ms, "FailingMs", 6, 0),
+	BOOL(is_held, "IsHeld", 7, 0),
+	BOOL(is_excused, "IsExcused", 8, 0),
+	BOOL(worked_before, "WorkedBefore", 9, 0),
+	BOOL(starts_promptly, "StartsPromptly", 10, 0));
+#undef THIS
+
+#define THIS struct changing_stack
+TYPE(changing_stack, "ChangingStack",
+	STRING(name, "Name", 1, 0),
+	U64(version, "Version", 2, 0));
+#undef THIS
+
 #define THIS struct proxy_watches
 TYPE(proxy_watches, "ProxyWatches",
 	STRINGS(stacks, "Stacks", 1, 0),
 	U64(leave_ms, "LeaveMs", 2, 0),
+	LIST(changing, "Changing", 20, OMIT, changing_stack),
 	BOOL(is_in_dns, "IsInDNS", 3, 0));
 #undef THIS
 
@@ -99,6 +120,7 @@ LOCAL_TYPE(route_traffic, "RouteTraffic",
 	U64(latency_sum_ms, "LatencySumMs", 4, 0),
 	U64(failing_percent, "FailingPercent", 5, 0),
 	BOOL(is_stalled, "Stalled", 6, 0),
+	BOOL(root_works, "RootWorks", 20, OMIT),
 	PTR(watch, "Watch", 7, OMIT, route_watch));
 #undef THIS
 
@@ -116,7 +138,7 @@ TYPE(proxy_news, "ProxyNews",
 	U64(answer_ms, "AnswerMs", 4, 0),
 	U64(connection_ms, "ConnectionMs", 5, 0),
 	LIST(traffic, "Traffic", 6, 0, route_traffic),
-	STRINGS(unavailable, "Unavailable", 17, 0),
+	LIST(samples, "Samples", 180, OMIT, route_sample),
 	LIST(cuts, "Cuts", 170, OMIT, cut_requests));
 #undef THIS
 
@@ -128,6 +150,12 @@ TYPE(proxy_report, "ProxyReport",
 	STRING(unfit, "Unfit", 4, 0));
 #undef THIS
 /* clang-format on */
+
+bool
+sample_is_error(uint64_t status)
+{
+	return status / 100 == 5 && (status < 502 || status > 504);
+}
 
 bool
 proxy_is_task(const struct task *t)

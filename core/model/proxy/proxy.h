@@ -130,6 +130,9 @@ struct route_answers {
 	uint64_t good, errors; /* errors are answers of 5xx */
 };
 
+#define WATCH_LATEST_MS 2500 /* the span of route_watch.latest */
+#define WATCH_ANSWERS_MIN 5  /* fewer prove nothing */
+
 /* The answers of a route while its stack is updated: see
  * core/proxy/route_watch.h. */
 struct route_watch {
@@ -152,7 +155,42 @@ struct route_traffic {
 	uint64_t failing_percent; /* of the latest; 0: it does not fail */
 	bool is_stalled; /* visitors give up, and none gets an answer */
 	struct route_watch *watch; /* or NULL */
+	bool root_works;	   /* the route's own path answers with 2xx */
 };
+
+/* Statuses of a sample that got no HTTP response. */
+#define SAMPLE_CLOSED 1 /* the task closed the connection */
+#define SAMPLE_SILENT 2
+#define SAMPLE_HTTP 100 /* the lowest real status */
+/* How long a failing new task may delay an update. */
+#define SAMPLE_HOLD_MS 20000
+
+/* A proxy's own request for a route's path at one task: see
+ * core/proxy/samples.h. */
+struct route_sample {
+	const char *route, *task_id;
+	uint64_t status;	 /* 0: a request is under way */
+	uint64_t earlier_status; /* the route's last good one; or 0 */
+	bool is_failing;
+	uint64_t failing_ms; /* from the first to the latest failure in a row */
+	bool is_held;	 /* it gets no visitors, because another task answers */
+	bool is_excused; /* its visitors get good answers nevertheless */
+	bool worked_before;   /* the route did, when its stack last changed */
+	bool starts_promptly; /* earlier versions started without any 500 */
+};
+/* Returns whether the status is a 5xx that does not mean "not ready". */
+bool sample_is_error(uint64_t status);
+
+/* A stack whose tasks are changing, or have just changed. */
+struct changing_stack {
+	const char *name;
+	uint64_t version; /* the highest of its services' specs */
+};
+struct changing_stacks {
+	struct changing_stack *v;
+	uint32_t count;
+};
+extern const struct type changing_stack_type;
 
 /* The requests that failed when a task was stopped: see core/proxy/cuts.h. */
 struct cut_requests {
@@ -170,7 +208,7 @@ struct proxy_news {
 	 * instead. */
 	uint64_t answer_ms, connection_ms;
 	LIST_OF(struct route_traffic) traffic;
-	struct strings unavailable; /* routes whose new version answers 503 */
+	LIST_OF(struct route_sample) samples;
 	LIST_OF(struct cut_requests) cuts;
 };
 
@@ -179,6 +217,7 @@ struct proxy_watches {
 	struct strings stacks; /* whose routes are watched */
 	uint64_t leave_ms;     /* not 0: leave, and wait at most this long */
 	bool is_in_dns;	       /* see dns_node_needed_until() */
+	struct changing_stacks changing; /* whose routes are sampled */
 };
 extern const struct type proxy_watches_type;
 

@@ -11,6 +11,7 @@
 #include "core/base/json.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/manager/update/commands.h"
 #include "core/protocol/exec.h"
 #include "exec/os/fs.h"
 #include "exec/session/session.h"
@@ -111,12 +112,21 @@ emit_event(const struct exec *x, const char *action)
 }
 
 static void
+tell_node(const struct exec *x)
+{
+	const struct exec_news news = { x->task_id, x->ended };
+
+	inbox_add(&x->d->inbox, EVENT_EXEC, .exec = &news);
+}
+
+static void
 end(struct exec *x, int64_t code)
 {
 	if (x->ended)
 		return;
 	x->code = code;
 	x->ended = true;
+	tell_node(x);
 	emit_event(x, "exec_die");
 }
 
@@ -276,8 +286,10 @@ start(struct exec *x, const struct request *r)
 					     ? HTTP_FRAME_STREAM
 					     : HTTP_RAW_STREAM,
 				     &typed);
-	if (run(x, client, &typed, &e) == 0)
+	if (run(x, client, &typed, &e) == 0) {
+		tell_node(x);
 		return;
+	}
 	x->ended = true;
 	x->code = EXEC_SESSION_NOT_EXECUTABLE;
 	answer_start(x, e.msg);

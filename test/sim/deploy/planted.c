@@ -3,10 +3,13 @@
  * test/sim/planted.c. Always: each step of the controllers is checked.
  */
 #include "core/manager/spec_change.h"
+#include "core/manager/update/commands.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/policy.h"
 #include "core/manager/update/revision.h"
 #include "core/manager/update/standby.h"
+#include "core/manager/verdict/regression.h"
+#include "core/proxy/samples.h"
 #include "test/idle_features.h"
 #include "test/sim/sim.h"
 
@@ -134,6 +137,41 @@ WRAP(enum policy_action, policy_decide, struct policy_facts f)
 	if (planted_bug == BUG_DOWNGRADES)
 		f.has_upgraded_data = false;
 	return __real_policy_decide(f);
+}
+
+/* For site.c. */
+WRAP(struct regression, regression_of, const struct application_verdict *x,
+     struct settling since, struct arena *a)
+{
+	struct application_verdict seen = *x;
+
+	if (planted_bug == BUG_NO_SAMPLES)
+		seen.failure = NULL;
+	if (planted_bug == BUG_NO_WARM_UP && x->failure != NULL) {
+		struct route_sample *f = arena_dup(a, x->failure, sizeof(*f));
+
+		f->starts_promptly = true;
+		f->is_held = false;
+		seen.failure = f;
+	}
+	return __real_regression_of(&seen, since, a);
+}
+
+WRAP(struct user_commands, commands_in, const struct controllers *m,
+     const char *stack, int64_t since_ns)
+{
+	return planted_bug != BUG_KILLS_COMMAND
+		       ? __real_commands_in(m, stack, since_ns)
+		       : (struct user_commands){ 0 };
+}
+
+WRAP(uint64_t, sample_due_ms, const struct proxy_backend *b,
+     const struct task_sample *x)
+{
+	struct proxy_backend seen = *b;
+
+	seen.history.is_changing |= planted_bug == BUG_POLLS;
+	return __real_sample_due_ms(&seen, x);
 }
 
 /* For schedule.c. */

@@ -9,7 +9,7 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/history/asker.h"
+#include "core/history/execs.h"
 #include "core/history/history.h"
 #include "test/unit/core/manager/cluster.h"
 
@@ -42,7 +42,7 @@
 struct leader {
 	struct cluster_test c;
 	struct arena arena;
-	struct asker asker;
+	struct history_part part;
 	const char *body;  /* of the last answer */
 	uint64_t again_ms; /* of that */
 	const char *user_id;
@@ -149,7 +149,7 @@ leader_run(struct leader *l, unsigned seconds)
 					 state_at(l->c.state, OBJECT_TASK, i));
 		ct_settle(&l->c);
 		judge_part.step(
-			&(struct feature_node){ .self = &l->asker,
+			&(struct feature_node){ .self = &l->part,
 						.now = l->c.now,
 						.arena = &l->arena,
 						.state = l->c.state,
@@ -284,6 +284,7 @@ leader_open(struct leader *l)
 	struct cluster *cluster;
 
 	*l = (struct leader){ 0 };
+	execs_init(&l->part);
 	ct_init(&l->c, 0);
 	for (int i = 1; i <= 3; i++) {
 		struct node_object *n =

@@ -159,7 +159,6 @@ T(a_question_that_cannot_be_sent_is_asked_again_after_a_pause)
 T(a_new_task_that_answers_503_is_asked_until_it_is_ready)
 {
 	const struct bytes booting = { (const uint8_t *)"HTTP/1.1 503", 12 };
-	const struct bytes ready = { (const uint8_t *)"HTTP/1.1 404", 12 };
 	owned(pair_fini) struct pair p;
 
 	pair_init(&p);
@@ -167,12 +166,7 @@ T(a_new_task_that_answers_503_is_asked_until_it_is_ready)
 	p.gates[1].is_unproved = true;
 	(void)knock(&p, 0, 0);
 	OK(!gate_note_question(p.all[1], &booting, p.now_ms));
-	EQ(knock(&p, 0, 0).news.unavailable.count, 1);
+	(void)knock(&p, 0, 0);
 	OK(p.gates[1].is_open);
-	p.gates[1].is_unproved = false;
-	OK(gate_question_ms(p.all[1]) <= p.now_ms);
-	OK(gate_note_question(p.all[1], NULL, p.now_ms));
-	OK(!gate_note_question(p.all[1], &ready, p.now_ms));
-	EQ(knock(&p, 0, 0).news.unavailable.count, 0);
 	OK(gate_question_ms(p.all[1]) == UINT64_MAX);
 }

@@ -2,7 +2,7 @@
 #include "core/proxy/route_watch.h"
 
 #include "core/base/arena.h"
-#include "core/manager/verdict/survey.h"
+#include "core/manager/verdict/regression.h"
 #include "test/t.h"
 
 #define MONITOR_S 5
@@ -64,7 +64,7 @@ play(const struct story *x, enum watch_verdict *ret)
 			       : 0;
 		route_watch_count(&w, in_second(r, s + REPLACE_S), open,
 				  now_ms += WATCH_COUNT_MS);
-		if (route_watch_is_suspect(&w))
+		if (r.errors > 0)
 			route_watch_note_root(
 				&w, x->root_status != 0 ? x->root_status : 500);
 		route_watch_add(&sum, route_watch_describe(&w, &a));
@@ -157,10 +157,5 @@ T(the_status_of_the_own_path_names_the_symptom)
 		route_watch_note_root(&w, rows[i].status);
 		EQ(route_watch_symptom(route_watch_describe(&w, &a)),
 		   rows[i].symptom);
-		route_watch_set(&w, false);
-		EQ(route_watch_is_unavailable(&w), rows[i].status == 503);
-		route_watch_count(&w, (struct route_answers){ .good = 1 }, 0,
-				  1000);
-		OK(!route_watch_is_unavailable(&w));
 	}
 }
