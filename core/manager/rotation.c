@@ -5,6 +5,8 @@
 
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/secret_data.h"
+#include "core/model/stack_entry.h"
 #include "core/protocol/stack.h"
 
 #define ACCEPT_PREFIX "value:"
@@ -78,6 +80,49 @@ rotation_keep(const struct state *s, struct service_spec *spec,
 		strings_add(&kept, a, o->spec.name);
 	}
 	return kept;
+}
+
+bool
+rotation_is_removed(const struct state *s, const struct content_ref *r,
+		    const struct service_spec *current)
+{
+	return !r->is_parcel &&
+	       state_get(s, OBJECT_SECRET, str_or(r->id, "")) == NULL &&
+	       (current == NULL ||
+		!secret_data_is_used(current->task.container, r->content));
+}
+
+static bool
+belonged_to_stack(const struct state *s, const struct content_ref *r,
+		  const struct service_spec *spec)
+{
+	const struct object_span all = state_all_named(
+		s, OBJECT_ENTRY,
+		str_or(kvs_get(&spec->labels, STACK_LABEL), ""));
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct stack_state *was =
+			((const struct stack_entry *)all.v[i])->state;
+
+		for (uint32_t k = 0; was != NULL && k < was->secrets.count; k++)
+			if (str_eq(was->secrets.v[k].head.id, r->id))
+				return !is_external(&was->secrets.v[k], spec);
+	}
+	return false;
+}
+
+const char *
+rotation_removed_external(const struct state *s,
+			  const struct service_spec *current,
+			  const struct service_spec *to)
+{
+	const struct container_spec *c = to->task.container;
+
+	for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++)
+		if (rotation_is_removed(s, &c->secrets.v[i], current) &&
+		    !belonged_to_stack(s, &c->secrets.v[i], to))
+			return c->secrets.v[i].name;
+	return NULL;
 }
 
 const char *

@@ -2,10 +2,31 @@
  * the end of a deployment whose point has failed. They are decided like
  * requests. */
 #include "core/api/impact/impact.h"
+#include "core/api/secret.h"
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/point/points.h"
+
+/* The user has accepted these with the return. After a point that failed, the
+ * tasks have never stopped using them. */
+static void
+accept_removed_secrets(struct feature_node *n, const struct stack_state *was,
+		       struct strings *to)
+{
+	for (uint32_t i = 0; i < was->services.count; i++) {
+		const struct ref_list all = control_secret_list_of(
+			was->services.v[i].spec.task.container, OBJECT_SECRET);
+
+		for (uint32_t k = 0; k < all.count; k++)
+			if (state_named(n->state, OBJECT_SECRET,
+					str_or(all.v[k].name, "")) == NULL)
+				strings_add(to, n->arena,
+					    arena_printf(n->arena, "value:%s",
+							 all.v[k].name));
+	}
+}
 
 static void
 roll_back_to(struct feature_node *n, const struct point *p, struct request r,
@@ -16,6 +37,7 @@ roll_back_to(struct feature_node *n, const struct point *p, struct request r,
 
 	r.target = p->stack;
 	r.params.accept = impact_accept_all(n->arena);
+	accept_removed_secrets(n, &p->state, &r.params.accept);
 	r.api_minor = API_MINOR_MAX;
 	rollback_to_state(&c, &p->state);
 }

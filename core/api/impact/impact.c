@@ -157,7 +157,8 @@ impact_add(struct assessment *w, enum impact_verdict verdict,
 		 !may_accept(w, object))
 		x.verdict = IMPACT_FORBIDDEN;
 	else if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
-		 (is_accepted(w, kind) || is_accepted(w, x.name)))
+		 ((is_accepted(w, kind) && !w->needs_name) ||
+		  is_accepted(w, x.name)))
 		x.verdict = IMPACT_ACCEPTED;
 	else if (verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED)
 		x.verdict = (int)verdict_for_client(w, verdict, object);

@@ -17,6 +17,7 @@ struct assessment {
 	/* The finder's refusals apply to every client; see impact_add(). */
 	bool is_binding;
 	bool is_hint; /* the finder is a heuristic, so it can only warn */
+	bool needs_name; /* accepting all impacts of the kind is not enough */
 	struct service_span after; /* see impact_services() */
 	/* Of these, the ones outside of a stack; see others.c. */
 	const char *stack;

@@ -419,17 +419,15 @@ impact_on_removed_secrets(struct assessment *w, const void *before,
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct content_ref *r = &all.v[i];
 
-		if (r->is_parcel ||
-		    state_get(w->v.state, OBJECT_SECRET, str_or(r->id, "")) !=
-			    NULL ||
-		    is_recreated_for_stack(w, r->id) ||
-		    (from != NULL &&
-		     secret_data_is_used(from->spec.task.container,
-					 r->content)))
+		if (!rotation_is_removed(w->v.state, r,
+					 from != NULL ? &from->spec : NULL) ||
+		    is_recreated_for_stack(w, r->id))
 			continue;
+		w->needs_name = true;
 		impact_add(w, IMPACT_REFUSED, r->name,
 			   "secret %s was removed, and this rollback would "
 			   "give its value to %s again",
 			   r->name, to->spec.name);
+		w->needs_name = false;
 	}
 }

@@ -6,10 +6,13 @@
  *
  * The tasks record that they were counted, so that a new leader knows it.
  */
+#include <errno.h>
+
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/feature.h"
+#include "core/manager/rotation.h"
 #include "core/manager/spec_change.h"
 #include "core/manager/update/commands.h"
 #include "core/manager/update/fallback.h"
@@ -240,6 +243,21 @@ update_pause(struct work *k, const struct task *t, const char *more)
 		object_arena(s));
 }
 
+static int
+check_removed_secrets(const struct work *k, const struct revision *to,
+		      struct err *e)
+{
+	const char *name =
+		rotation_removed_external(k->m->state, &k->s->spec, &to->spec);
+
+	if (name == NULL)
+		return 0;
+	return err_set(e, -ENOENT,
+		       "secret %s was removed; to use its value again, roll "
+		       "back with --accept value:%s",
+		       name, name);
+}
+
 /* Returns false, and pauses the update with the reason, if there is no spec to
  * go back to. */
 static bool
@@ -266,7 +284,8 @@ roll_back(struct work *k, const struct task *t)
 		return false;
 	}
 	if (revision_earlier(k->m->state, k->s, &k->p->arena, &to, &e) < 0 ||
-	    revision_keep_secrets(k->m->state, k->s, &to, NULL, &e) < 0) {
+	    revision_keep_secrets(k->m->state, k->s, &to, NULL, &e) < 0 ||
+	    check_removed_secrets(k, &to, &e) < 0) {
 		update_pause(k, t,
 			     arena_printf(&k->p->arena,
 					  "; it cannot be rolled back: %s",

@@ -336,8 +336,32 @@ T(a_removed_external_secret_returns_only_on_request)
 	shop_do(&s, DEPLOY, APP(ENV("2"), ""));
 	shop_do(&s, "DELETE /secrets/signing", NULL);
 	EQ(shop_ask(&s, ROLLBACK, NULL), 409);
+	/* An automatic rollback accepts this kind. */
+	EQ(shop_ask(&s, ROLLBACK "&accept=value", NULL), 409);
 	shop_do(&s, ROLLBACK "&accept=value:signing", NULL);
 	EQ_STR(key_of(&s, "app_db"), "old");
+}
+
+T(an_update_is_not_rolled_back_to_a_removed_secret)
+{
+#define WEB(container)                                                         \
+	"{\"Name\":\"web\",\"UpdateConfig\":{\"FailureAction\":\"rollback\"}," \
+	"\"TaskTemplate\":{\"ContainerSpec\":{" container "\"Image\":\"x\"}}}"
+	OPEN(s);
+
+	CREATE_EXTERNAL(&s);
+	shop_do(&s, "POST /services/create", WEB(READS("signing")));
+	s.holds_starts = true;
+	EQ(update(&s, "services", &named(&s, "web")->head, "", WEB(ENV("2"))),
+	   200);
+	shop_do(&s, "DELETE /secrets/signing", NULL);
+	ct_report(&s.c, ct_task(&s.c, named(&s, "web")->head.id, 1),
+		  TASK_FAILED);
+	shop_run(&s);
+	EQ(named(&s, "web")->update_status->state, UPDATE_PAUSED);
+	HAS(named(&s, "web")->update_status->message, "--accept value:signing");
+	EQ(named(&s, "web")->spec.task.container->secrets.count, 0);
+#undef WEB
 }
 
 T(a_secret_of_the_stack_is_rolled_back_unless_it_was_rotated)
