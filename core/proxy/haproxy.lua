@@ -6,7 +6,7 @@ local TAKEN_BYTES_MAX = 12288
 local DECODINGS_MAX, HOPS_MAX, UNKNOWN = 3, 32, "0.0.0.0"
 -- The fields of a route.
 local FLAGS, USERS, BODY, DROPPED, ASK, PAGE, RETRY = 2, 4, 5, 6, 7, 11, 13
-local ALLOW, PASS = 3, 12
+local ALLOW, DENY, PASS = 3, 8, 12
 local routes = Map.new("/proxy/routes.map", Map._beg)
 local peers = Map.new("/proxy/peers.map", Map._ip)
 
@@ -232,9 +232,23 @@ local function origins_of(txn)
 	return all
 end
 
+local function has_denied(list, all)
+	for _, address in ipairs(list ~= "" and all or {}) do
+		local hex = hex_of(address)
+
+		if hex and routes:lookup(list .. ":" .. hex) then
+			return true
+		end
+	end
+	return false
+end
+
 core.register_action("origins", { "http-req" }, function(txn)
 	local all = origins_of(txn)
 
+	if not has_denied(of_route(txn, DENY), all) then
+		txn:set_var("txn.origin_undenied", true)
+	end
 	for name, nth in pairs({ allowed = ALLOW, passes = PASS }) do
 		local list = of_route(txn, nth)
 		local matches = list ~= "" and #all <= HOPS_MAX

@@ -238,6 +238,17 @@ def check_untrusted_balancer(m):
     equal(get(m, "http://open.test", {"X-Forwarded-For": "192.0.2.1"}).status, 200)
 
 
+def check_denied_behind_a_balancer(m):
+    wait_status(m, "http://most.test")
+    for name, value, status in (
+            ("X-Forwarded-For", "198.51.100.1", 200), ("X-Forwarded-For", "unknown", 200),
+            ("X-Forwarded-For", "192.0.2.1", 403), ("X-Real-IP", "192.0.2.1", 403),
+            ("X-Forwarded-For", "10.1.1.1, 192.0.2.1:80, 10.1.1.2", 403),
+            ("Forwarded", 'for="[2001:db8::1]"', 403)):
+        equal((name, value, get(m, "http://most.test", {name: value}).status),
+              (name, value, status))
+
+
 def check_shared_caches(m):
     def directives(host, path):
         headers = get(m, f"http://{host}.test/{path}").headers
@@ -255,9 +266,11 @@ def test_an_allow_list_holds_behind_a_balancer_or_a_cache():
         with Cluster(1) as c:
             m = prepare(c, newer)
             app(m, "web", "open.test:8000,tls=off", "other.test:8000,tls=off,allow=192.0.2.1",
-                "office.test:8000,tls=off,allow=10.0.0.0/8,allow=fd08::/64")
+                "office.test:8000,tls=off,allow=10.0.0.0/8,allow=fd08::/64",
+                "most.test:8000,tls=off,deny=192.0.2.0/24,deny=2001:db8::/32")
             wait_status(m, "http://office.test")
             check_untrusted_balancer(m)
+            check_denied_behind_a_balancer(m)
             check_shared_caches(m)
             m.swarm("route", "maintenance", "on", "--allow", CLIENT, "open.test")
             wait_status(m, "http://open.test", 503, {"X-Forwarded-For": "192.0.2.1"})
