@@ -7,10 +7,12 @@
 #include "core/base/json.h"
 #include "core/base/str.h"
 #include "core/images/images_impl.h"
+#include "core/manager/homes/stay.h"
 #include "core/manager/references.h"
 #include "core/manager/scheduler/image_gc.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
+#include "core/model/secret_data.h"
 #include "core/model/host/witness.h"
 #include "core/codec/strings.h"
 
@@ -37,9 +39,29 @@ is_up(const struct sched_node *n)
 	return n->object != NULL && n->object->status.state == NODE_READY;
 }
 
+/* A project's files are as confidential as its secrets, so a worker only gets
+ * them if it could be given a task that has them. */
 static bool
-can_copy(const struct sched_node *n, const struct sched_node *holder,
+may_read(const struct state *state, const struct node_object *n,
 	 const struct image_need *x)
+{
+	if (!secret_data_is_files_image(x->name) || n->role == ROLE_MANAGER)
+		return true;
+	state_each (struct service, s, state, OBJECT_SERVICE) {
+		const struct container_spec *c = s->spec.task.container;
+
+		if (c != NULL &&
+		    strstr(str_or(kvs_get(&c->labels, LABEL_FILES), ""),
+			   x->text) != NULL &&
+		    stay_suits(&s->spec.task, n))
+			return true;
+	}
+	return false;
+}
+
+static bool
+can_copy(const struct controllers *m, const struct sched_node *n,
+	 const struct sched_node *holder, const struct image_need *x)
 {
 	if (x->count_history == x->count &&
 	    disk_percent_used(&n->usage.disk) > HISTORY_PERCENT_MAX)
@@ -47,18 +69,22 @@ can_copy(const struct sched_node *n, const struct sched_node *holder,
 	return n != holder && is_up(n) && !witness_is(&n->object->spec) &&
 	       n->object->status.disk < DISK_NEARLY_FULL &&
 	       str_eq(n->object->description.platform.architecture,
-		      holder->object->description.platform.architecture);
+		      holder->object->description.platform.architecture) &&
+	       may_read(m->state, n->object, x);
 }
 
 /* The lowest is the best. All versions of a repository go to one host, where
  * they share their layers. A copy on a host that does not list its images
- * would never count. */
+ * would never count. A manager can read a project's files anyway. */
 static uint64_t
 rank_of(const struct sched_node *n, const struct image_need *x)
 {
 	const uint64_t h = hash_add(HASH_BEGIN, n->id, strlen(n->id));
+	const bool is_new_reader = secret_data_is_files_image(x->name) &&
+				   n->object->role != ROLE_MANAGER;
 
 	return (uint64_t)!n->images_known << 40 |
+	       (uint64_t)is_new_reader << 39 |
 	       max_u64(n->object->spec.availability, NODE_ACTIVE) << 32 |
 	       (uint32_t)hash_add(h, x->name, strcspn(x->name, "@"));
 }
@@ -89,7 +115,7 @@ find_missing(const struct controllers *m, const struct image_need *x)
 	for (size_t i = 0; i < m->nodes.count; i++) {
 		const struct sched_node *n = m->nodes.v[i];
 
-		if (!can_copy(n, holder, x))
+		if (!can_copy(m, n, holder, x))
 			continue;
 		l.holder = holder;
 		if (image_copy_error(m, n, x->name) != NULL) {
@@ -117,7 +143,7 @@ order_copy(struct controllers *m, struct image_need *x, uint64_t now_ms)
 		const struct sched_node *n = m->nodes.v[i];
 		struct load_orders *o;
 
-		if (!can_copy(n, l.holder, x) ||
+		if (!can_copy(m, n, l.holder, x) ||
 		    (n != l.next && image_copy_error(m, n, x->name) == NULL))
 			continue;
 		o = images_orders(m, n->id);

@@ -71,3 +71,10 @@ secret_data_images(const struct container_spec *c, struct arena *a)
 	}
 	return ret;
 }
+
+bool
+secret_data_is_files_image(const char *name)
+{
+	return str_starts(name, FILES_REPOSITORY) ||
+	       strstr(name, "/" FILES_REPOSITORY) != NULL;
+}

@@ -35,5 +35,7 @@ void secret_data_list(const struct container_spec *c, struct arena *a,
 
 struct strings secret_data_images(const struct container_spec *c,
 				  struct arena *a);
+/* Also true for the name under which a node stores a deployer's upload. */
+bool secret_data_is_files_image(const char *name);
 
 #endif

@@ -9,6 +9,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/secret_data.h"
 #include "exec/archive/digest.h"
 #include "exec/image/index.h"
 #include "exec/archive/tar_split.h"
@@ -111,6 +112,9 @@ blob_source_manifest(struct blob_source *s, const char *name,
 	const char *tag = arena_printf(&s->a, "%s:%s", name, reference);
 	const char *found = NULL, *meant = NULL;
 
+	if (digest_hex_part(reference) == NULL &&
+	    secret_data_is_files_image(name))
+		return no_such(tag, e);
 	for (uint32_t i = 0; found == NULL && i < s->index.images.count; i++) {
 		const struct image_record *r = &s->index.images.v[i];
 

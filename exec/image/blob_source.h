@@ -19,6 +19,9 @@ void blob_source_close(struct blob_source *s); /* s may be NULL */
  * Finds a manifest, or the index that an image was pulled by. name is full, as
  * docker.io/library/nginx; reference is a tag, or the digest of an index,
  * manifest or configuration. Fails with -ENOENT if there is none.
+ *
+ * The image of a project's files is not found by its tag, which any node could
+ * guess. A worker only learns its digest with a task or an order to copy it.
  */
 int blob_source_manifest(struct blob_source *s, const char *name,
 			 const char *reference, struct blob_source_item **ret,

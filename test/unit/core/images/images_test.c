@@ -1,6 +1,7 @@
 /* images_test.c - tag resolution, second copies and the removal of loads. */
 #include "core/api/rights/tags.h"
 #include "core/images/images_impl.h"
+#include "core/model/secret_data.h"
 #include "core/model/team/user.h"
 #include "core/protocol/stack.h"
 #include "test/unit/core/manager/cluster.h"
@@ -170,6 +171,43 @@ static uint32_t
 copies_of(struct cluster_test *c, const char *node_id)
 {
 	return images_orders(c->controllers, node_id)->copies.count;
+}
+
+static void
+set_role(struct cluster_test *c, const char *node_id, enum node_role role)
+{
+	struct node_object *n =
+		object_clone(state_get(c->state, OBJECT_NODE, node_id));
+
+	n->role = n->spec.role = (int)role;
+	ct_put(c, n, TX_ANY);
+	ct_settle(c);
+}
+
+T(project_files_are_copied_only_to_hosts_that_may_read_them)
+{
+	struct service *s = service_of("shop", TAG);
+	struct container_spec *spec = s->spec.task.container;
+	struct cluster_test c;
+
+	begin(&c, 4);
+	set_role(&c, "node2", ROLE_WORKER);
+	set_role(&c, "node3", ROLE_WORKER);
+	set_role(&c, "node4", ROLE_WORKER);
+	spec->labels = kvs_with(&spec->labels, object_arena(s), LABEL_FILES,
+				FILES_REPOSITORY "shop:latest@" DIGEST(1));
+	s->spec.task.placement =
+		arena_alloc(object_arena(s), sizeof(struct placement));
+	strings_add(&s->spec.task.placement->constraints, object_arena(s),
+		    "node.id==node3");
+	ct_service_put(&c, s);
+	report(&c, "node1", DIGEST(1));
+	EQ(copies_of(&c, "node2") + copies_of(&c, "node4"), 0);
+	EQ(copies_of(&c, "node3"), 1);
+	set_role(&c, "node4", ROLE_MANAGER);
+	EQ(copies_of(&c, "node2") + copies_of(&c, "node3"), 0);
+	EQ(copies_of(&c, "node4"), 1);
+	ct_fini(&c);
 }
 
 T(another_host_copies_an_image_if_one_fails)
