@@ -237,14 +237,27 @@ void
 take_issue(struct turn *t)
 {
 	const struct errand_result *r = t->at->result;
+	const struct issuer *ca = own_ca(t);
 	bool is_stored = true;
 
+	/* A manager of 0.7.0 keeps the root, but drops the list. */
+	if (ca != NULL && ca->permitted.count == 0 && r->permitted.count > 0) {
+		struct issuer *to = edits_change(&t->p->edits, ca);
+
+		to->permitted = strings_copy(&r->permitted, object_arena(to));
+		return;
+	}
+	if (ca != NULL && !can_issue(t, t->cert->name)) {
+		attempt_move(t, STAGE_ROOT);
+		return;
+	}
 	for (uint32_t i = 0; i < r->pairs.count; i++) {
 		const struct key_pair *pair = &r->pairs.v[i];
 		const struct site_cert *c =
 			state_named(t->m->state, OBJECT_CERT, pair->hosts.v[0]);
 
 		if (c == NULL || !own_ca_serves(t, c) ||
+		    (ca != NULL && !can_issue(t, c->name)) ||
 		    str_eq(c->pair.chain, pair->chain))
 			continue;
 		install(t, c, pair);

@@ -37,7 +37,8 @@ TYPE(errand_result, "ErrandResult",
 	STRING(nonce, "Nonce", 11, 0),
 	STRING(location, "Location", 12, 0),
 	BYTES(body, "Body", 13, 0),
-	STRING(finding, "Finding", 14, 0));
+	STRING(finding, "Finding", 14, 0),
+	STRINGS(permitted, "Permitted", 15, 0));
 #undef THIS
 /* clang-format on */
 

@@ -52,6 +52,7 @@ struct errand_result {
 	const char *text, *key, *thumbprint;
 	const char *csr; /* base64url */
 	LIST_OF(struct key_pair) pairs;
+	struct strings permitted; /* ISSUE: the constraints of the root */
 	bool found;
 	const char *finding;
 	/* GET, POST */

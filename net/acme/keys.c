@@ -69,6 +69,7 @@ errand_issue(struct errand_run *x, struct err *e)
 	const struct errand *o = x->order;
 	int r = cert_key_read(o->key, strlen(o->key), &ca, e);
 
+	x->result.permitted = cert_site_root_names(o->root, x->a);
 	for (uint32_t i = 0; i < o->hosts.count && r == 0; i++) {
 		const struct cert_site site = { &k, o->hosts.v[i],
 						clock_wall_ns() };

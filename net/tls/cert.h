@@ -64,6 +64,8 @@ int cert_cross_sign(const struct cert_key *ca, const char *ca_pem,
 void cert_make_site_root(const struct cert_key *k, const char *title,
 			 struct strings permitted, int64_t now_ns,
 			 struct buf *out);
+/* Returns the name constraints of such a root, in a; none if it has none. */
+struct strings cert_site_root_names(const char *pem, struct arena *a);
 void cert_make_site_request(const struct cert_key *k, const char *host,
 			    struct buf *out);
 struct cert_site {

@@ -1,5 +1,6 @@
 /* certs_test.c - which certificates the cluster orders, and when, whatever
  * happens to the CA and the leader. */
+#include "core/codec/strings.h"
 #include "test/unit/core/cert/mock_ca.h"
 
 #define HOST "shop.example.com"
@@ -441,6 +442,33 @@ T(only_a_user_extends_a_root_that_has_signed_a_real_certificate)
 	OK(cert_name_is_permitted(own_ca()->permitted, "nas"));
 	OK(cert_name_is_permitted(own_ca()->permitted, "wiki"));
 	EQ_STR(own_ca()->key, key);
+	end();
+}
+
+T(constraints_that_an_older_manager_has_dropped_are_read_from_the_root)
+{
+	struct issuer *dropped;
+	struct tx tx = { 0 };
+	struct err e;
+
+	begin(1);
+	mount("wiki", "wiki");
+	pass(5000);
+	ca_root_names = strings_copy(&own_ca()->permitted, ca.a);
+	dropped = object_clone(own_ca());
+	dropped->permitted = (struct strings){ 0 };
+	tx_put(&tx, dropped, TX_ANY);
+	EQ(change_propose_own(hosts[0].node, &tx, &e), 0);
+	pass(1000);
+	mount("nas", "nas");
+	pass(5000);
+	OK(strings_equal(&own_ca()->permitted, &ca_root_names));
+	OK(str_empty(cert("nas")->pair.chain));
+	EQ(ask(0, OP_CERT_ADD, NULL, "{\"Name\":\"nas\"}", NULL)->status, 201);
+	ca_root_names = (struct strings){ 0 };
+	pass(5000);
+	OK(cert_name_is_permitted(own_ca()->permitted, "nas"));
+	OK(!str_empty(cert("nas")->pair.chain));
 	end();
 }
 

@@ -5,6 +5,9 @@
 #include "test/model_ca.h"
 #include "test/unit/core/node/asks.h"
 
+static struct strings
+	ca_root_names; /* that the internal root is said to have */
+
 #define TEXT(...) CA_TEXT(&ca, __VA_ARGS__)
 
 static struct arena ca_arena;
@@ -38,6 +41,8 @@ mock_errand(struct host *h, const struct errand *o)
 		mock_check(h, o, ca_order_of(&ca, o));
 	ca.now_ns = hosts_now.wall_ns - ca_lag_ns;
 	ca_run(&ca, o, r);
+	if (o->verb == ERRAND_ISSUE)
+		r->permitted = ca_root_names;
 	if (ca.errands != ca_loses)
 		give_result(h, (struct call_result){ &errand_call, o->id,
 						     .record = r });

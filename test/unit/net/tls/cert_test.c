@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "core/base/mem.h"
+#include "core/codec/strings.h"
 #include "test/unit/net/tls/odd.h"
 
 static char dir[32]; /* of the current test: begin() to end() */
@@ -558,5 +559,25 @@ T(pem_is_found_between_other_text)
 			EQ(pem_next(&at, 8, label, &out, &e), 0);
 		}
 		buf_fini(&out);
+	}
+}
+
+T(the_name_constraints_of_a_site_root_are_read_back)
+{
+	static const char *names[] = { "*.test", "nas", "example.com",
+				       "10.0.0.0/8", "203.0.113.1" };
+	owned(arena_fini) struct arena a = { 0 };
+	struct cert_key k;
+
+	cert_key_make(&k);
+	for (uint32_t count = 0; count <= ARRAY_LEN(names); count++) {
+		const struct strings given = { names, count };
+		owned(buf_fini) struct buf pem = { 0 };
+		struct strings read;
+
+		cert_make_site_root(&k, "root", given, NS_PER_S * 1700000000,
+				    &pem);
+		read = cert_site_root_names(buf_cstr(&pem), &a);
+		OK(strings_equal(&read, &given));
 	}
 }
