@@ -70,8 +70,11 @@ access_orders_for(struct feature_node *leader, const char *node_id)
 	o.bypassing_ports = access_bypassing_ports(c, a);
 	o.socket_writers = access_socket_writers(c, a);
 	state_each (struct service, s, leader->state, OBJECT_SERVICE)
-		if (n != NULL && access_joined_later(n, s))
-			add_unconfirmed(&o.unconfirmed_ports, s, a);
+		if (n != NULL && s->unconfirmed != NULL)
+			add_unconfirmed(access_joined_later(n, s)
+						? &o.unconfirmed_ports
+						: &o.earlier_ports,
+					s, a);
 	return arena_dup(a, &o, sizeof(o));
 }
 
@@ -90,14 +93,27 @@ changes_cluster_orders(const struct cluster *was, const struct cluster *is)
 	return !model_equal(&access_orders_type, &x, &y);
 }
 
-/* A new service is younger than all nodes, so it changes no orders. */
+static bool
+has_same_ports(const struct endpoint *x, const struct endpoint *y)
+{
+	for (uint32_t i = 0; i < x->ports.count && i < y->ports.count; i++)
+		if (x->ports.v[i].published_port !=
+		    y->ports.v[i].published_port)
+			return false;
+	return x->ports.count == y->ports.count;
+}
+
+/* The allocator chooses the random ports after the request. */
 static bool
 changes_service_orders(const struct service *was, const struct service *is)
 {
-	return was != NULL && was->unconfirmed != NULL &&
-	       (is == NULL || is->unconfirmed == NULL ||
-		!model_equal(&unconfirmed_ports_type, was->unconfirmed,
-			     is->unconfirmed));
+	const struct unconfirmed_ports *x = was ? was->unconfirmed : NULL;
+	const struct unconfirmed_ports *y = is ? is->unconfirmed : NULL;
+
+	if (x == NULL || y == NULL)
+		return x != y;
+	return !model_equal(&unconfirmed_ports_type, x, y) ||
+	       !has_same_ports(&was->endpoint, &is->endpoint);
 }
 
 static bool

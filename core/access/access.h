@@ -7,8 +7,8 @@
  * A Compose project is not asked about its ports while no host has a public
  * address (core/api/impact/exposure.h). Such a port is unconfirmed. If a public
  * host joins, it admits only private sources there, and the port is a problem
- * until a user decides. A host that only gains a public address keeps the port
- * open, because visitors may already reach it through NAT.
+ * until a user decides. A host that gains a public address does the same at
+ * that address only, because visitors may already reach it through NAT.
  */
 #ifndef CORE_ACCESS_ACCESS_H
 #define CORE_ACCESS_ACCESS_H

@@ -33,14 +33,21 @@ has_public_address(const struct feature_node *n)
 	return false;
 }
 
+static bool
+has_unconfirmed(const struct access_orders *o)
+{
+	return o->unconfirmed_ports.count + o->earlier_ports.count > 0;
+}
+
 static void
 enforce(struct feature_node *n)
 {
 	struct access_state *self = n->self;
 
 	self->in_force = self->orders;
-	if (self->orders.unconfirmed_ports.count > 0 && !has_public_address(n))
-		self->in_force.unconfirmed_ports = (struct strings){ 0 };
+	if (has_unconfirmed(&self->orders) && !has_public_address(n))
+		self->in_force.unconfirmed_ports =
+			self->in_force.earlier_ports = (struct strings){ 0 };
 	if (n->has_containers && n->agent != NULL)
 		agent_access_changed(n->agent, n->now);
 }
@@ -99,7 +106,7 @@ take_event(struct feature_node *n, const void *event)
 	const struct access_state *self = n->self;
 
 	(void)event;
-	if (self->orders.unconfirmed_ports.count > 0)
+	if (has_unconfirmed(&self->orders))
 		enforce(n);
 }
 

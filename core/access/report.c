@@ -13,6 +13,7 @@
 #include "core/model/naming.h"
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
+#include "core/model/proxy/public_dns.h"
 #include "core/model/status.h"
 
 static const struct port_config proxy_ports[] = {
@@ -120,7 +121,8 @@ is_reachable(const struct listing *l, const struct service *s,
 	state_each (struct node_object, n, l->state, OBJECT_NODE)
 		if (exposure_is_public(n) && !is_closed_on(l->m, n, p) &&
 		    !(is_held && n->has_public_addr &&
-		      access_joined_later(n, s)))
+		      (access_joined_later(n, s) ||
+		       kvs_get(&n->spec.labels, LABEL_PUBLIC_ADDRESS) == NULL)))
 			return true;
 	return false;
 }
@@ -268,9 +270,9 @@ find_unconfirmed(const struct search *s, const void *object,
 	ret->cause = arena_printf(
 		s->a,
 		"its port %s was published while no host had a public address, "
-		"but %s has one now; a host that joined since then and has a "
-		"public address on a device admits only private sources at "
-		"that port, and other hosts admit what their firewalls admit",
+		"but %s has one now; the port is closed to the Internet at the "
+		"hosts' own public addresses, but NAT may forward visitors to "
+		"it",
 		name_list_text(&ports, s->a), problem_host_name(s, n->head.id));
 	ret->remedy = arena_printf(
 		s->a,

@@ -37,6 +37,8 @@ access_apply(const struct agent *a, const struct task *t, struct host_port *p)
 	    is_listed(&o->unconfirmed_ports, t, p))
 		p->allow = (struct strings){ (const char **)private_sources,
 					     ARRAY_LEN(private_sources) };
+	p->is_unconfirmed = !p->bypasses_firewall && o != NULL &&
+			    is_listed(&o->earlier_ports, t, p);
 }
 
 bool

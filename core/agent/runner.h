@@ -252,6 +252,9 @@ struct host_port {
 	/* A public source reaches it even if the host's input rules would
 	 * refuse that source. */
 	bool bypasses_firewall;
+	/* Public sources do not reach it at a public address of the host. They
+	 * still do through NAT. */
+	bool is_unconfirmed;
 };
 
 #endif

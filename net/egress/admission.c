@@ -20,6 +20,7 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netlink.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "core/base/hash.h"
@@ -38,6 +39,8 @@
 #define CLASSIFY "classify"	    /* decides whether a source is trusted */
 #define UNTRANSLATED "untranslated" /* first packets that have passed input */
 #define READMIT "readmit"
+#define UNCONFIRMED "unconfirmed_" /* and the name of a map */
+#define UNCONFIRMED_MAX 48
 #define FIXED_RULES 7 /* of egress_admission_chains() */
 /* The filters' priority differs between daemons that share a host. */
 #define FILTERS_FIRST 40000
@@ -159,22 +162,53 @@ put_jump(struct nft *n, const char *const chains[2], const struct held_port *p,
 	nft_rule_end(n);
 }
 
+/* Drops what a public source sends to a public address of this host. */
+static void
+put_unconfirmed(struct nft *n, const struct held_port *like, const char *map)
+{
+	char chain[UNCONFIRMED_MAX];
+	struct ip_net range;
+	struct subnet s;
+
+	snprintf(chain, sizeof(chain), UNCONFIRMED "%s", map);
+	nft_chain(n, chain, NULL);
+	for (size_t i = 0; ip_private_range(i, &range); i++) {
+		if (!subnet_from_net(&range, &s))
+			continue;
+		nft_rule(n, chain);
+		nft_source(n, s.address, s.bits);
+		end_with_return(n);
+		nft_rule(n, chain);
+		nft_destination(n, s.address, s.bits);
+		end_with_return(n);
+	}
+	nft_rule(n, chain);
+	nft_load_source(n, 0);
+	nft_not_in_set(n, HOSTS);
+	nft_destination_is_local(n);
+	nft_drop(n);
+	nft_rule_end(n);
+	put_jump(n, (const char *const[]){ "prerouting", chain }, like, map);
+}
+
 void
 egress_admission_rules(struct nft *n, const struct held_port *like,
 		       const char *map)
 {
+	if (like->is_unconfirmed)
+		put_unconfirmed(n, like, map);
 	put_jump(n, (const char *const[]){ "prerouting", CLASSIFY }, like, map);
 	put_jump(n, (const char *const[]){ UNTRANSLATED, READMIT }, like, map);
 }
 
 size_t
-egress_admission_rule_count(size_t maps)
+egress_admission_rule_count(size_t maps, size_t unconfirmed)
 {
-	size_t rules = FIXED_RULES + 2 * maps;
+	size_t rules = FIXED_RULES + 2 * maps + 2 * unconfirmed;
 	struct ip_net range;
 
 	for (size_t i = 0; ip_private_range(i, &range); i++)
-		rules += ip_is_v4(&range.ip);
+		rules += ip_is_v4(&range.ip) ? 1 + 2 * unconfirmed : 0;
 	return rules;
 }
 

@@ -30,6 +30,7 @@ struct held_port {
 	bool limited;
 	const struct subnet *callers;
 	uint32_t caller_count;
+	bool is_unconfirmed; /* see struct host_port; never if it is limited */
 };
 
 struct egress {
@@ -132,7 +133,7 @@ void egress_admission_chains(struct nft *n, const struct egress *g,
 /* The rules for a map of ports; they must precede its translation. */
 void egress_admission_rules(struct nft *n, const struct held_port *like,
 			    const char *map);
-size_t egress_admission_rule_count(size_t maps);
+size_t egress_admission_rule_count(size_t maps, size_t unconfirmed);
 /* Keeps a filter for each device of the host, or removes them all. The
  * repair retries after a failure. */
 void egress_admission_filters(struct egress *g, bool are_wanted);

@@ -201,6 +201,7 @@ read_limits(struct change *ch, const struct host_port *p, struct held_port *h)
 		h->limited = true;
 		callers[h->caller_count++] = (struct subnet){ 0 };
 	}
+	h->is_unconfirmed = p->is_unconfirmed && !h->limited;
 	return true;
 }
 

@@ -43,6 +43,7 @@ bool
 egress_same_limits(const struct held_port *x, const struct held_port *y)
 {
 	return x->at.address == y->at.address && x->at.bits == y->at.bits &&
+	       x->is_unconfirmed == y->is_unconfirmed &&
 	       x->limited == y->limited && x->caller_count == y->caller_count &&
 	       (x->caller_count == 0 ||
 		memcmp(x->callers, y->callers,
@@ -52,7 +53,7 @@ egress_same_limits(const struct held_port *x, const struct held_port *y)
 static bool
 has_limits(const struct held_port *p)
 {
-	return p->at.bits != 0 || p->limited;
+	return p->at.bits != 0 || p->limited || p->is_unconfirmed;
 }
 
 /* Ports with the same protocol and the same limits share a map. */
@@ -104,13 +105,15 @@ count_limited_rules(struct table_ports all)
 static size_t
 count_admission_rules(struct table_ports all)
 {
-	size_t maps = EGRESS_PROTOCOLS - PROTO_TCP;
+	size_t maps = EGRESS_PROTOCOLS - PROTO_TCP, unconfirmed = 0;
 
 	if (!egress_needs_admission(all.v, all.count))
 		return 0;
-	for (size_t i = 0; i < all.count; i++)
+	for (size_t i = 0; i < all.count; i++) {
 		maps += !all.v[i].limited && begins_map(all, i);
-	return egress_admission_rule_count(maps);
+		unconfirmed += all.v[i].is_unconfirmed && begins_map(all, i);
+	}
+	return egress_admission_rule_count(maps, unconfirmed);
 }
 
 void

@@ -145,10 +145,24 @@ add_callers(struct relay_settings *w, const struct strings *allow, size_t *cap)
 	return w->caller_count > before ? c.allow : 0;
 }
 
+/* IPv6 has no NAT, so a public source always calls a public address. */
+static struct strings
+callers_of(const struct host_port *p)
+{
+	static const char *const private_sources[] = { "fc00::/7",
+						       "fe80::/10" };
+
+	if (!p->is_unconfirmed || p->allow.count > 0)
+		return p->allow;
+	return (struct strings){ (const char **)private_sources,
+				 ARRAY_LEN(private_sources) };
+}
+
 /* The ports of a range share their callers. */
 static void
 set_goals(struct relay_settings *w, const struct host_port *ports, size_t count)
 {
+	struct strings last = { 0 };
 	uint32_t allow = 0;
 	size_t cap = 0;
 
@@ -159,10 +173,12 @@ set_goals(struct relay_settings *w, const struct host_port *ports, size_t count)
 	w->goal_count = w->caller_count = 0;
 	for (size_t i = 0; i < count; i++) {
 		const struct host_port *p = &ports[i];
+		const struct strings callers = callers_of(p);
 
-		if (i == 0 || !strings_equal(&p->allow, &ports[i - 1].allow))
-			allow = add_callers(w, &p->allow, &cap);
-		if ((allow != 0 || p->allow.count == 0) &&
+		if (!strings_equal(&callers, &last))
+			allow = add_callers(w, &callers, &cap);
+		last = callers;
+		if ((allow != 0 || callers.count == 0) &&
 		    goal_of(p, &w->goals[w->goal_count]))
 			w->goals[w->goal_count++].allow = allow;
 	}

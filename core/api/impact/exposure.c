@@ -8,6 +8,7 @@
 #include "core/model/proxy/access.h"
 #include "core/model/host/encryption.h"
 #include "core/model/naming.h"
+#include "core/model/net_item.h"
 #include "core/model/port.h"
 #include "core/model/proxy/proxy.h"
 #include "core/model/proxy/public_dns.h"
@@ -234,6 +235,58 @@ exposure_is_confirmed_by(const struct control *c, const struct service *s)
 	return false;
 }
 
+/* ---- routes to the host's network ---------------------------------------- */
+
+static bool
+has_access_rule(const struct route_spec *r)
+{
+	return r->allow.count + r->deny.count > 0 || r->allows_cluster ||
+	       !str_empty(r->users) || !str_empty(r->forward);
+}
+
+/* Looks at the first count routes of s, which may be NULL. */
+static bool
+guards_host_port(const struct service *s, uint32_t count, uint64_t port)
+{
+	struct route_specs all;
+
+	if (s == NULL ||
+	    !endpoint_routes_to_host(s->spec.endpoint, &s->spec.task))
+		return false;
+	all = routes_of(s->spec.endpoint);
+	for (uint32_t i = 0; i < all.count && i < count; i++)
+		if (all.v[i].port == port && has_access_rule(&all.v[i]))
+			return true;
+	return false;
+}
+
+/* The program must listen at its node's address, which is no published port. */
+static void
+ask_about_routes(struct assessment *w, const struct service *from,
+		 const struct service *to)
+{
+	const struct route_specs all = routes_of(to->spec.endpoint);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const unsigned port = (unsigned)all.v[i].port;
+
+		if (port == 0 || !guards_host_port(to, i + 1, port) ||
+		    guards_host_port(to, i, port) ||
+		    guards_host_port(from, UINT32_MAX, port) ||
+		    exposure_public_node(w->v.state) == NULL)
+			continue;
+		ask(w, IMPACT_TOPIC_PORT,
+		    arena_printf(w->a, "%s:%u/tcp", to->spec.name, port),
+		    arena_printf(w->a,
+				 "%s uses the host's network, so the Internet "
+				 "could reach its port %u without passing the "
+				 "access rule of its route. Remove "
+				 "\"network_mode: host\", or first close that "
+				 "port in each host's firewall",
+				 to->spec.name, port));
+	}
+}
+
 /* ---- the socket ---------------------------------------------------------- */
 
 static bool
@@ -296,6 +349,10 @@ exposure_assess(struct assessment *w)
 		if (o == NULL)
 			continue;
 		before = state_get(w->v.state, o->type, o->id);
+		/* Docker's client could not answer. */
+		if (o->type == OBJECT_SERVICE &&
+		    (asks(after) || impact_is_own_update(w)))
+			ask_about_routes(w, before, after);
 		if (o->type == OBJECT_SERVICE && asks(after))
 			ask_about_service(w, before, after);
 		else if (o->type == OBJECT_TASK && before == NULL &&

@@ -30,7 +30,8 @@ TYPE(access_orders, "AccessOrders",
 	BOOL(is_known, "IsKnown", 1, 0),
 	STRINGS(bypassing_ports, "BypassingPorts", 2, 0),
 	STRINGS(socket_writers, "SocketWriters", 3, 0),
-	STRINGS(unconfirmed_ports, "UnconfirmedPorts", 4, 0));
+	STRINGS(unconfirmed_ports, "UnconfirmedPorts", 4, 0),
+	STRINGS(earlier_ports, "EarlierPorts", 5, 0));
 #undef THIS
 /* clang-format on */
 

@@ -40,6 +40,9 @@ struct access_orders {
 	 * public address. Only a node with such an address enforces this list:
 	 * it admits only private sources to them. */
 	struct strings unconfirmed_ports;
+	/* The other unconfirmed ports. A node that gains a public address does
+	 * not open them there. */
+	struct strings earlier_ports;
 };
 
 extern const struct type kept_access_type, unconfirmed_ports_type,

@@ -84,6 +84,17 @@ def test_a_public_host_that_joins_later_opens_no_unconfirmed_port():
         wait_for("the summary has the task", lambda: "6390/tcp (a one-off task of db)" in open_ports(m))
 
 
+@follows("port-unconfirmed")
+def test_a_host_that_gains_a_public_address_opens_no_unconfirmed_port():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        up(m, project(db={**WEB, "ports": ["5432:80"]}))
+        add_public_address(m)
+        wait_for("the port is closed at the new address", lambda: is_closed(m, 5432))
+        follow(m, "port-unconfirmed", "--accept")
+        wait_open(m, 5432)
+
+
 def may_write(m, service):
     pid = m.outer_pid(m.live(service)[0]["Status"]["ContainerStatus"]["PID"])
     http = Unix(f"/proc/{pid}/root/api")

@@ -104,6 +104,32 @@ T(only_a_compose_port_that_says_nothing_is_questioned)
 	}
 }
 
+T(an_access_rule_that_the_hosts_network_bypasses_is_questioned_once)
+{
+#define ROUTED(network, rule)                                                  \
+	"{\"Name\":\"db\",\"Labels\":{" COMPOSE "},\"TaskTemplate\":{"         \
+	"\"ContainerSpec\":{\"Image\":\"x\"},\"Networks\":[" network "]},"     \
+	"\"EndpointSpec\":{\"Routes\":[{\"Host\":\"a.test\",\"Port\":81" rule  \
+	"}]}}"
+#define HOST "{\"Target\":\"host\"}"
+#define RULE ",\"Allow\":[\"10.0.0.0/8\"]"
+	struct world w;
+
+	world_init(&w);
+	add_node(&w, true);
+	EQ(create(&w, "", ROUTED(HOST, "")), 201);
+	EQ(update(&w, "db", "&complete=1", ROUTED(HOST, RULE)), 409);
+	OK(strstr(answer(&w), "--accept port:db:81/tcp") != NULL);
+	EQ(update(&w, "db", "&complete=1&accept=port:db:81/tcp",
+		  ROUTED(HOST, RULE)),
+	   200);
+	EQ(update(&w, "db", "&complete=1", ROUTED(HOST, RULE)), 200);
+	world_close(&w);
+#undef RULE
+#undef HOST
+#undef ROUTED
+}
+
 T(a_port_is_questioned_once_and_again_if_it_was_limited)
 {
 	struct world w;

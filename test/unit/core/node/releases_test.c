@@ -120,6 +120,7 @@ static const char *const unmarked[] = {
 	/* It ignores the topic. */
 	"AccessOrders.IsKnown", "AccessOrders.BypassingPorts",
 	"AccessOrders.SocketWriters", "AccessOrders.UnconfirmedPorts",
+	"AccessOrders.EarlierPorts",
 	/* Without it, tasks wait for the restore of their image. */
 	"BackupSeries.TriesRegistry",
 	/* Without it, the job only lists the backups. */
@@ -144,8 +145,8 @@ static const char *const unmarked[] = {
 	/* An older leader admits the host without a test. An older node runs all
 	 * of the doctor's checks. */
 	"Enroll.DataAddr", "Enroll.CanEncrypt", "Examine.OnlyEncryption",
-	/* The root itself keeps its constraints. Only the check of new names is
-	 * lost. */
+	/* The root itself keeps its constraints. They are read from it when it
+	 * next signs a certificate. */
 	"Issuer.Permitted", "Issuer.IsProvisional",
 	"",
 };

@@ -101,6 +101,29 @@ T(the_input_rules_decide_for_a_public_source)
 	end();
 }
 
+T(an_unconfirmed_port_is_only_closed_at_a_public_address)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	struct err e;
+
+	begin_with_ports();
+	must(nl_open(NETLINK_ROUTE, &nl, &e), &e);
+	give_address(nl, "up0", 0x0a090001);
+	ports[0].is_unconfirmed = ports[1].is_unconfirmed = true;
+	publish(ports, ARRAY_LEN(ports));
+	check_closed(8080);
+	check_open(8081);
+	EQ(egress_repair(w.egress, &e), 0);
+	route_by_host(&w.internet, 0xc6336401);
+	/* As through NAT, which the firewall still decides about. */
+	EQ_STR(call(&w.internet, SOCK_STREAM, "10.9.0.1", 8080),
+	       "one " INTERNET);
+	add_firewall(NF_INET_LOCAL_IN, 8080);
+	EQ_STR(call_for(&w.internet, SOCK_STREAM, "10.9.0.1", 8080, SILENCE_MS),
+	       "silence");
+	end();
+}
+
 T(forward_rules_still_see_the_original_device)
 {
 	begin_with_ports();

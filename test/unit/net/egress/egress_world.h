@@ -257,6 +257,17 @@ give_address(struct nl *nl, const char *name, uint32_t address)
 }
 
 static inline void
+route_by_host(const struct place *p, uint32_t host)
+{
+	const struct route r = route_v4(0, 0, host);
+	owned(nl_closep) struct nl *nl = NULL;
+	struct err e;
+
+	must(nl_open_in(p->fd, NETLINK_ROUTE, &nl, &e), &e);
+	must(route_add(nl, &r, &e), &e);
+}
+
+static inline void
 add_internet(void)
 {
 	struct veth v = {

@@ -20,17 +20,6 @@ set(const char *name, const char *value)
 	must(sysctl_set(name, value, &e), &e);
 }
 
-static void
-route_by_host(const struct place *p, uint32_t host)
-{
-	const struct route r = route_v4(0, 0, host);
-	owned(nl_closep) struct nl *nl = NULL;
-	struct err e;
-
-	must(nl_open_in(p->fd, NETLINK_ROUTE, &nl, &e), &e);
-	must(route_add(nl, &r, &e), &e);
-}
-
 /* Connects a machine to a new device of the host, or to a bridge's port. */
 static struct place
 add_machine(const char *device, int master, uint32_t address)
