@@ -4,8 +4,8 @@
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/ca.h"
 #include "core/manager/feature.h"
-#include "core/manager/grants.h"
 #include "core/manager/node_grace.h"
 #include "core/manager/traffic.h"
 #include "core/model/drill.h"
@@ -182,9 +182,9 @@ backup_revive(struct backup *b, const struct tx *fresh,
 	} else {
 		c = object_clone(old);
 		c->forces = max_u64(old->forces + 1, now_s);
+		ca_replace_tokens(c, find_put(fresh, OBJECT_CLUSTER));
 	}
 	drop_for_features(b->state, identity, &tx);
-	grants_end_counted(c);
 	system_images_reset(c);
 	c->former_incarnation = cluster_incarnation(old);
 	c->incarnation = lineage_id_of(

@@ -10,6 +10,7 @@ static void
 backups_step(struct controllers *m, struct plan *p)
 {
 	series_step(p);
+	revoked_step(feature_state(m, &backup_feature), &p->homes);
 	jobs_step(m, p);
 	due_step(m, p);
 }
@@ -42,6 +43,9 @@ may_have_data(const struct task *t)
 static bool
 backups_changed(struct controllers *m, const struct change *c)
 {
+	struct revocations *r = feature_state(m, &backup_feature);
+
+	r->has_news |= backups_target(m->state) != NULL && revoked_by(c);
 	if (c->type == OBJECT_BACKUP_JOB || was_lost(c))
 		m->homes.users_changed = true;
 	if (c->type == OBJECT_BACKUP_JOB || c->type == OBJECT_SERIES)
@@ -143,6 +147,7 @@ rehearse(const struct cluster *real, struct cluster *to)
 
 const struct feature backup_feature = {
 	.name = "backup",
+	.size = sizeof(struct revocations),
 	.handlers = backup_handlers,
 	.problems = backup_problems,
 	.promises = backup_promises,

@@ -129,4 +129,15 @@ uint64_t due_count_in_month(struct homes_view *v,
 			    const struct backup_series *s);
 void due_step(struct controllers *m, struct plan *p);
 
+/* ---- revoked.c ---- */
+
+/* The state of the leader's controller. */
+struct revocations {
+	bool has_news;
+	int64_t last_at;
+};
+/* Returns whether the change ends access that an earlier backup grants. */
+bool revoked_by(const struct change *c);
+void revoked_step(struct revocations *r, struct homes_view *v);
+
 #endif

@@ -135,7 +135,8 @@ due_count_in_month(struct homes_view *v, const struct backup_series *s)
 }
 
 /* The last backup of the state may contain a version that has since been rolled
- * back, and a restored cluster would run it. */
+ * back, and a restored cluster would run it. The same goes for revoked access.
+ */
 static int64_t
 due_after_rollback(const struct homes_view *v,
 		   const struct backup_series *state)
@@ -144,6 +145,8 @@ due_after_rollback(const struct homes_view *v,
 
 	if (state->scheduled_at == 0)
 		return at;
+	if (state->outdated_at != 0 && state->outdated_at >= state->good_at)
+		at = state->outdated_at + ROLLBACK_NS;
 	tags_each (struct service, s, v->state, SERVICES_ROLLED_BACK, "")
 		if (past(v, s->head.updated_at) >= state->good_at)
 			at = (int64_t)min_u64(at,

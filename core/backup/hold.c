@@ -162,8 +162,8 @@ user_outlook(const struct control *c, const void *object)
 	if (user_has_expired(u, c->env->now.wall_ns))
 		return "has expired";
 	return arena_printf(c->a,
-			    "has %s access immediately; if this person has "
-			    "left: swarm user rm %s",
+			    "gets %s access again; if this person has left: "
+			    "swarm user rm %s",
 			    enum_name(&user_role_names, u->role), u->name);
 }
 

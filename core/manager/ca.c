@@ -140,6 +140,15 @@ renew_token(struct cluster *c, const char *token)
 			    token + at);
 }
 
+void
+ca_replace_tokens(struct cluster *c, const struct cluster *fresh)
+{
+	c->join_tokens.worker = renew_token(c, fresh->join_tokens.worker);
+	c->join_tokens.manager = renew_token(c, fresh->join_tokens.manager);
+	grants_revoke(c, ROLE_WORKER);
+	grants_revoke(c, ROLE_MANAGER);
+}
+
 /* next becomes the root */
 static void
 ca_end_rotation(struct cluster *c)

@@ -47,6 +47,9 @@ void ca_make_worker_token(struct cluster *c,
 			  const uint8_t secret[TOKEN_SECRET_BYTES]);
 void ca_make_manager_token(struct cluster *c,
 			   const uint8_t secret[TOKEN_SECRET_BYTES]);
+/* Rotates the tokens of a restored cluster, which may have leaked since its
+ * backup. The new ones have the secrets of fresh, which is then discarded. */
+void ca_replace_tokens(struct cluster *c, const struct cluster *fresh);
 void ca_set_root(struct cluster *c, const struct root_ca *root);
 /* Deletes the node and refuses its ID until its certificates have expired. */
 void ca_delete_node(const struct cluster *c, const struct node_object *o,

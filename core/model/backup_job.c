@@ -86,6 +86,7 @@ TYPE(backup_series, "BackupSeries",
 	U64(doubted_epoch, "DoubtedEpoch", 18, OMIT | INTERNAL),
 	STRING(restored_run, "RestoredRun", 150, OMIT | INTERNAL),
 	BOOL(tries_registry, "TriesRegistry", 22, OMIT | INTERNAL),
+	TIME(outdated_at, "OutdatedAt", 187, OMIT | INTERNAL),
 	STRUCT(known, "Known", 75, 0, backup_evidence));
 #undef THIS
 

@@ -85,6 +85,9 @@ struct backup_series {
 	const char *restored_run; /* the run that made the restored backup */
 	/* The image was pulled, so its tasks do not wait for its restore. */
 	bool tries_registry;
+	/* Of the state: when access was revoked that its last backup may still
+	 * grant; or 0. */
+	int64_t outdated_at;
 };
 
 enum backup_verb {

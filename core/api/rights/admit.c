@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "core/api/rights/rights_impl.h"
+#include "core/api/state_backup.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/compose_names.h"
@@ -38,6 +39,12 @@ rights_identify(const struct control_env *env, struct request *r, struct err *e)
 			    "the user of this key was removed: ask an admin");
 	r->login = u->spec.name;
 	r->role = u->spec.role;
+	/* The user may have been removed after the backup. */
+	if (u->head.created_at < state_cluster(env->state)->held_since)
+		return DENY(e, 401,
+			    "the cluster was restored from a backup, and its "
+			    "users have no access until root on a manager has "
+			    "run \"" HOLD_REMEDY "\"");
 	if (!user_has_expired(&u->spec, env->now.wall_ns))
 		return 0;
 	time_format(u->spec.expires_at / NS_PER_S * NS_PER_S, when);

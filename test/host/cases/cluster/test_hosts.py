@@ -390,13 +390,16 @@ def test_limited_tokens():
         token("--rotate", "worker")
         check_in("rotated", late[1].join(m, token=hour, ok=False))
         day = token("--expires", "24h", "manager")
+        permanent = token("manager")
         key = m.swarm("backup", "key", "-q").encode()
         m.swarm("backup", "create", "-o", c.dir + "/backup")
         m.power_off()
         late[1].swarm("init", "--restore", c.dir + "/backup", "--key-file", "-",
                       stdin=key)
         m = late[1]
-        check_in("used up", late[2].join(m, token=once, ok=False))
+        for old in once, day, permanent:
+            check_in("rotated", late[2].join(m, token=old, ok=False))
+        day = token("--expires", "24h", "manager")
         once = token("--uses", "1", "worker")
         m.swarm("init", "--force-new-cluster")
         check_in("used up", late[2].join(m, token=once, ok=False))

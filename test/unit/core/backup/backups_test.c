@@ -1,5 +1,7 @@
 /* backups_test.c - when backups run, and what their jobs may do concurrently.
  * The service db has the volumes aa and bb. */
+#include "core/api/rights/rights.h"
+#include "core/model/team/user.h"
 #include "core/backup/backups.h"
 
 #include <stdlib.h>
@@ -250,6 +252,46 @@ T(the_state_is_saved_once_after_a_rollback)
 	ct_wait_ms(&c, MINUTE_MS + 1);
 	EQ(finish_all(&c, TASK_COMPLETE, "backup-job"), 1);
 	EQ(backups_within(&c, 20, TASK_COMPLETE), 0);
+}
+
+T(the_state_is_saved_once_after_a_user_was_removed)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct team_user *u = object_new(OBJECT_USER);
+
+	begin(&c, "live", NULL);
+	u->head.id = u->spec.name = "ann";
+	u->spec.role = USER_ADMIN;
+	ct_put(&c, u, TX_ANY);
+	EQ(backups_within(&c, 5, TASK_COMPLETE), 0);
+	EQ(ask(&c, OP_USER_REMOVE, "ann", ""), 200);
+	new_leader(&c);
+	ct_wait_ms(&c, MINUTE_MS + 1);
+	EQ(finish_all(&c, TASK_COMPLETE, "backup-job"), 1);
+	EQ(backups_within(&c, 20, TASK_COMPLETE), 0);
+}
+
+T(restored_users_have_no_access_during_the_hold)
+{
+	owned(ct_fini) struct cluster_test c;
+	struct team_user *u = object_new(OBJECT_USER);
+	struct request r = { .user_id = "ann" };
+	struct control_env env;
+	struct cluster *held;
+	struct err e;
+
+	begin(&c, "live", NULL);
+	env = env_of(&c);
+	u->head.id = u->spec.name = "ann";
+	u->spec.role = USER_ADMIN;
+	ct_put(&c, u, TX_ANY);
+	ct_wait_ms(&c, 1000);
+	held = object_clone(state_cluster(c.state));
+	held->held_since = c.now.wall_ns;
+	ct_put(&c, held, TX_ANY);
+	EQ(rights_identify(&env, &r, &e), 401);
+	EQ(ask(&c, OP_HOLD_END, "", ""), 200);
+	EQ(rights_identify(&env, &r, &e), 0);
 }
 
 T(a_clock_that_jumps_costs_one_backup_each_way)

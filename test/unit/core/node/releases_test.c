@@ -138,6 +138,8 @@ static const char *const unmarked[] = {
 	 */
 	"Variable.Source",
 	"Variable.SourceMissing",
+	/* Without it, the state is backed up by its schedule, as before. */
+	"BackupSeries.OutdatedAt",
 	/* It is only in a response, and an older client skips it. */
 	"Variables.Contents",
 	/* Without it, a change is not refused; the node still keeps the data. */
