@@ -2,7 +2,9 @@
  * plain text. The test acts as the hosts' doctors. */
 #include "core/model/host/encryption.h"
 
+#include "core/api/state_backup.h"
 #include "core/base/str.h"
+#include "core/manager/traffic.h"
 #include "test/unit/core/node/asks.h"
 
 static bool lacks_esp[HOSTS_MAX];
@@ -149,6 +151,62 @@ T(a_public_host_joins_with_the_setting)
 	lacks_esp[2] = true;
 	OK(says(join_at(2, "ListenAddr", "0.0.0.0"), "kernel has no IPsec"));
 	OK(tests[0] == 1 && node_count() == 2);
+	hosts_end();
+}
+
+T(a_host_of_the_previous_release_cannot_bring_plain_text)
+{
+	begin();
+	hosts[1].node->host.version = release_name(RELEASE_PREVIOUS);
+	lacks_esp[1] = true; /* it could not test that */
+	EQ(join_public()->status, 200);
+	OK(setting_is("auto") && tests[0] == 1 && tests[1] == 0);
+	OK(has_problem("encryption-failed"));
+	hosts_end();
+}
+
+/* The restored cluster has one node that is up, at a private address. */
+static struct backup
+restore_inherited(void)
+{
+	owned(buf_fini) struct buf packed = { 0 };
+	owned(tx_fini) struct tx fresh = { .wall_ns =
+						   hosts[0].node->now.wall_ns };
+	struct node_object *n = object_clone(node_at(0, 0));
+	struct backup b;
+	struct err e;
+
+	EQ(backup_pack(&(struct backup_head){ .created_at = 1 },
+		       node_state(hosts[0].node), &packed, &e),
+	   0);
+	EQ(backup_unpack(&packed, 1, &b, &e), 0);
+	n->head.id = "restored0000000000000000a";
+	n->head.version.index = n->head.made = 0;
+	tx_put(&fresh, n, TX_ABSENT);
+	tx_put(&fresh, object_clone(cluster_at(0)), TX_ABSENT);
+	EQ(backup_revive(&b, &fresh, BACKUP_SAME_CLUSTER, &e), 0);
+	return b;
+}
+
+T(the_first_join_after_a_restore_ends_inherited_plain_text)
+{
+	owned(tx_fini) struct tx tx = { 0 };
+	struct node_object *newcomer = object_new(OBJECT_NODE);
+	struct traffic_join needs;
+	struct backup b;
+
+	begin();
+	inherit_plain_text();
+	b = restore_inherited();
+	needs = traffic_join_needs(b.state, "203.0.113.9", false);
+	OK(needs.of_newcomer && needs.of_others);
+	newcomer->head.id = "newcomer0000000000000000a";
+	newcomer->data_addr = "203.0.113.9";
+	tx_put(&tx, newcomer, TX_ABSENT);
+	traffic_protect(b.state, &tx);
+	EQ(tx.ops[0].type, OBJECT_CLUSTER);
+	EQ(encryption_of(tx.ops[0].object), ENCRYPTION_AUTO);
+	backup_fini(&b);
 	hosts_end();
 }
 
