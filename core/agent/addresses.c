@@ -19,11 +19,15 @@
 enum net_kind
 addresses_net_kind(const struct task *t)
 {
+	/* The host's network is outside access (core/api/isolation.h). */
+	const bool is_isolated =
+		t->spec.container != NULL && t->spec.container->is_isolated;
+
 	for (uint32_t i = 0; i < t->spec.networks.count; i++) {
 		const char *target = t->spec.networks.v[i].target;
 
 		if (str_eq(target, "host"))
-			return NET_HOST;
+			return is_isolated ? NET_NONE : NET_HOST;
 		if (str_eq(target, "none"))
 			return NET_NONE;
 	}

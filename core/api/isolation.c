@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "core/api/copies.h"
 #include "core/api/rights/rights.h"
 #include "core/api/secret.h"
 #include "core/base/map.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/model/compose_names.h"
 #include "core/model/point.h"
 #include "core/model/naming.h"
@@ -96,23 +98,26 @@ add_history(struct production *p, const struct state *s, const char *stack)
 	}
 }
 
-/* source is NULL if it is unknown. */
+/* Without sources, all other stacks count. */
 static struct production
-production_of(const struct state *s, const char *source, const char *copy,
-	      struct arena *a)
+production_of(const struct state *s, const struct strings *sources,
+	      const char *copy, struct arena *a)
 {
-	struct production p = { source ?: "another stack", .a = a };
+	struct production p = { sources->count == 1 ? sources->v[0]
+						    : "another stack",
+				.a = a };
 	owned(map_fini) struct map stacks = { 0 };
 
 	state_each (struct service, x, s, OBJECT_SERVICE) {
 		const char *stack = service_stack(x);
 
-		if (*stack == '\0' || str_eq(stack, copy) ||
-		    (source != NULL && !str_eq(stack, source)))
+		if (sources->count > 0
+			    ? !strings_has(sources, copies_owner(&x->spec))
+			    : *stack == '\0' || str_eq(stack, copy))
 			continue;
 		p.exists = true;
 		add_service(&p, s, &x->spec);
-		if (map_put(&stacks, stack, &stacks) == NULL)
+		if (*stack != '\0' && map_put(&stacks, stack, &stacks) == NULL)
 			add_history(&p, s, stack);
 	}
 	return p;
@@ -284,6 +289,21 @@ is_replaced(const struct service *s, struct object_span specs)
 	return false;
 }
 
+/* Returns the specs, and those of the stack's other services. */
+static struct object_span
+all_specs(const struct state *s, const char *stack, struct object_span specs,
+	  struct arena *a)
+{
+	LIST_OF(const void *) ret = { 0 };
+
+	for (size_t i = 0; i < specs.count; i++)
+		*array_push(&ret, a) = specs.v[i];
+	tags_each (struct service, x, s, SERVICES_OF_STACK, stack)
+		if (*stack != '\0' && !is_replaced(x, specs))
+			*array_push(&ret, a) = &x->spec;
+	return (struct object_span){ ret.v, ret.count };
+}
+
 struct isolation
 isolation_decide(const struct control *c, const char *stack,
 		 struct object_span specs, const struct state *contents)
@@ -291,30 +311,27 @@ isolation_decide(const struct control *c, const char *stack,
 	const struct state *s = c->env->state;
 	const struct object_span services =
 		tags_find(s, SERVICES_OF_STACK, stack);
-	const struct object_span staying =
-		tags_find(contents, SERVICES_OF_STACK, stack);
+	const struct object_span all = all_specs(contents, stack, specs, c->a);
 	const char *source = source_of(c, services), *part = NULL;
-	struct isolation ret = { 0 };
+	const bool is_preview = *stack != '\0' && is_new_or_labeled(services) &&
+				(source != NULL || has_cloned_volume(s, stack));
+	const struct strings sources =
+		is_preview ? (struct strings){ &source, source != NULL }
+			   : copies_users(s, all, c->a);
+	struct isolation ret = { .is_preview = is_preview };
 	struct production p;
 
-	ret.is_copy = *stack != '\0' && is_new_or_labeled(services) &&
-		      (source != NULL || has_cloned_volume(s, stack));
 	if (state_cluster(s)->is_rehearsal)
 		ret.reason = "this cluster is a rehearsal of a restore";
-	if (!ret.is_copy || ret.reason != NULL)
+	if ((!is_preview && sources.count == 0) || ret.reason != NULL)
 		return ret;
-	p = production_of(s, source, stack, c->a);
-	for (size_t i = 0; i < specs.count && part == NULL; i++)
-		part = shared_part(&p, contents, specs.v[i]);
-	for (size_t i = 0; i < staying.count && part == NULL; i++) {
-		const struct service *x = staying.v[i];
-
-		if (!is_replaced(x, specs))
-			part = shared_part(&p, contents, &x->spec);
-	}
+	p = production_of(s, &sources, stack, c->a);
+	for (size_t i = 0; i < all.count && part == NULL; i++)
+		part = shared_part(&p, contents, all.v[i]);
 	if (part != NULL)
-		ret.reason = arena_printf(c->a, "%s has a value of %s", part,
-					  p.name);
+		ret.reason = arena_printf(
+			c->a, "%s has a value of %s%s", part, p.name,
+			is_preview ? "" : ", and it uses a copy of its data");
 	else if (source != NULL && !p.exists)
 		ret.reason = arena_printf(c->a,
 					  "its values cannot be compared with "
@@ -361,7 +378,7 @@ isolation_apply(const struct control *c, const struct isolation *x,
 	if (spec->task.container == NULL)
 		return 0;
 	spec->task.container->is_isolated = isolates;
-	if (x->is_copy && kvs_get(&spec->labels, LABEL_OUTSIDE) == NULL)
+	if (x->is_preview && kvs_get(&spec->labels, LABEL_OUTSIDE) == NULL)
 		spec->labels = kvs_with(&spec->labels, c->a, LABEL_OUTSIDE,
 					OUTSIDE_AUTO);
 	if (!isolates || !uses_host(c->env->state, spec))

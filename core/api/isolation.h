@@ -4,8 +4,9 @@
  * service reach only their overlay networks.
  *
  * A preview is isolated while it shares any value with its source. A stack on
- * the volumes of a removed preview is compared with all other stacks. In a
- * rehearsal, all services are isolated. LABEL_OUTSIDE exempts a service.
+ * the volumes of a removed preview is compared with all other stacks, and one
+ * on a cloned or restored volume with the users of the original (copies.h). In
+ * a rehearsal, all services are isolated. LABEL_OUTSIDE exempts a service.
  */
 #ifndef CORE_API_ISOLATION_H
 #define CORE_API_ISOLATION_H
@@ -13,7 +14,7 @@
 #include "core/api/control_impl.h"
 
 struct isolation {
-	bool is_copy;	    /* and newer than isolation; see OUTSIDE_AUTO */
+	bool is_preview;    /* and newer than isolation; see OUTSIDE_AUTO */
 	const char *reason; /* why it is isolated, or NULL; names no value */
 };
 

@@ -224,6 +224,7 @@ switch_over(struct job_turn *t)
 		replace_commit(t->v, replacement_of(j), j->data_at);
 
 	homes_restore_labels(t->v, o, s);
+	replace_note_original(t->v, o, j->of.name);
 	series_note_choice(t->v, o, passes_over_last(j, s));
 	if (j->recovers && !str_empty(j->made_by)) {
 		struct backup_series *to = homes_edit(t->v, s);

@@ -197,8 +197,9 @@
 	    "sets this label", \
 	    .least = "1s", .most = "8760h"), \
 	ROW(LABEL_OUTSIDE, NULL, WORD, OUTSIDE_AUTO, \
-	    "With true, the service has outside access even in a preview " \
-	    "that has values of its source, or in a rehearsal of a restore", \
+	    "With true, the service has outside access even on a copy of " \
+	    "another stack's data while it has values of that stack, or in a " \
+	    "rehearsal of a restore", \
 	    .words = "auto or true"), \
 	ROW(LABEL_DRILL_OF, NULL, TEXT, NULL, \
 	    "Set by swarm on the temporary services of a restore test; the " \

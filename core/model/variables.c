@@ -17,7 +17,8 @@ LOCAL_TYPE(variable, "Variable",
 	BOOL(is_dropped, "Dropped", 5, OMIT),
 	BOOL(is_unset, "Unset", 6, OMIT),
 	STRING(source, "Source", 7, OMIT),
-	BOOL(is_source_missing, "SourceMissing", 8, OMIT));
+	BOOL(is_source_missing, "SourceMissing", 8, OMIT),
+	STRING(default_text, "Default", 9, OMIT));
 #undef THIS
 
 #define THIS struct variables

@@ -20,6 +20,9 @@ struct variable {
 	const char *source;
 	/* In a request: the source of the deployed value was not read. */
 	bool is_source_missing;
+	/* The unused default of ${NAME:-default}, as it is written; or empty.
+	 */
+	const char *default_text;
 };
 struct variables {
 	LIST_OF(struct variable) all;

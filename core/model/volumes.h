@@ -138,6 +138,9 @@ struct volume_object {
 	/* The newest known lineage of its data (lineage.h), or empty. */
 	const char *lineage;
 	const char *cloned_for; /* a preview, which may delete it; or empty */
+	/* The name of the volume or folder that it was cloned or restored from,
+	 * if that is another one (core/api/isolation.h); or empty. */
+	const char *copy_of;
 	/* For an anonymous volume: the key that its name is derived from, and
 	 * its path in the container. Otherwise empty. */
 	const char *unnamed_of, *unnamed_at;

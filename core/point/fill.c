@@ -299,6 +299,8 @@ switch_item(struct homes_view *v, const struct fill *f,
 	/* A folder and its volume: the later claim has the data. */
 	if (o->claims.count > 0)
 		o->claimed_at = v->now.wall_ns;
+	if (f->purpose == FILL_CLONE)
+		replace_note_original(v, o, item->from.name);
 	if (f->purpose == FILL_PREVIEW)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)

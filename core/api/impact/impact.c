@@ -67,6 +67,8 @@ static const struct {
 	{ IMPACT_VALUE, OBJECT_CONTENT, impact_on_secret, FACT, STOPS_SOME },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_removed_secrets, FACT,
 	  STOPS_ALL },
+	{ IMPACT_VALUE, OBJECT_SERVICE, impact_of_second_copy, FACT,
+	  STOPS_ALL },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_of_labels, FACT, STOPS_ALL },
 	{ IMPACT_VALUE, OBJECT_SERVICE, impact_on_replicas, FACT, STOPS_SOME },
 	{ IMPACT_DOWNTIME, OBJECT_NODE, impact_on_records, FACT, STOPS_SOME },

@@ -16,7 +16,7 @@ struct assessment {
 	enum impact_kind kind; /* of the finder that runs */
 	/* The finder's refusals apply to every client; see impact_add(). */
 	bool is_binding;
-	bool is_hint; /* the finder is a heuristic, so it can only warn */
+	bool is_hint;	 /* the finder is a heuristic, so it can only warn */
 	bool needs_name; /* accepting all impacts of the kind is not enough */
 	struct service_span after; /* see impact_services() */
 	/* Of these, the ones outside of a stack; see others.c. */
@@ -33,7 +33,7 @@ impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_lost_writers, impact_of_node_removal, impact_on_protection;
 impact_fn impact_of_separation, impact_of_older_copy;
 impact_fn impact_of_takeover, impact_of_other_copy;
-impact_fn impact_on_records, impact_of_labels;
+impact_fn impact_on_records, impact_of_labels, impact_of_second_copy;
 impact_fn impact_of_anonymous_mounts, impact_of_rescheduling;
 impact_fn impact_on_anonymous_data, impact_of_drain_on_anonymous_data;
 impact_fn impact_on_layers, impact_of_drain_on_layers;

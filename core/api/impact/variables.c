@@ -273,6 +273,73 @@ has_unset(const struct variables *v)
 	return false;
 }
 
+/* Returns whether the row to is what the compose file makes of the row from if
+ * x is not set. */
+static bool
+falls_back(const struct variable *x, const char *from, const char *to,
+	   struct arena *a)
+{
+	const char *other = str_or(x->default_text, "");
+	const char *at = strchr(from, '=');
+
+	if (str_empty(x->value) || !str_empty(x->file) ||
+	    str_eq(x->value, other) || at == NULL ||
+	    strncmp(from, to, (size_t)(at - from) + 1) != 0)
+		return false;
+	while ((at = strstr(at + 1, x->value)) != NULL)
+		if (str_eq(to,
+			   arena_printf(a, "%.*s%s%s", (int)(at - from), from,
+					other, at + strlen(x->value))))
+			return true;
+	return false;
+}
+
+static bool
+env_falls_back(const struct variable *x, const struct strings *from,
+	       const struct strings *to, struct arena *a)
+{
+	for (uint32_t i = 0; i < from->count; i++) {
+		const char *row = str_or(from->v[i], "");
+
+		if (strstr(row, str_or(x->value, "")) == NULL)
+			continue;
+		for (uint32_t k = 0; k < to->count; k++)
+			if (falls_back(x, row, str_or(to->v[k], ""), a))
+				return true;
+	}
+	return false;
+}
+
+/* Docker's client reads no .env and sends no variables. But if ours has
+ * deployed the stack, its variables and their defaults are known. */
+static void
+find_fallbacks(struct assessment *w, const struct service *from,
+	       const struct service *to)
+{
+	const struct stack_entry *e =
+		impact_last_entry(w->v.state, service_stack(from));
+	const struct variables *kept = e != NULL ? e->variables : NULL;
+	const bool was_binding = w->is_binding;
+
+	w->is_binding = true;
+	for (uint32_t i = 0; kept != NULL && i < kept->all.count; i++) {
+		const struct variable *x = &kept->all.v[i];
+
+		if (env_falls_back(x, &from->spec.task.container->env,
+				   &to->spec.task.container->env, w->a))
+			impact_add(w, IMPACT_REFUSED, x->name,
+				   "%s would get %s instead of the deployed "
+				   "value of %s; export that variable, or "
+				   "deploy with swarm's client",
+				   from->spec.name,
+				   str_empty(x->default_text)
+					   ? "an empty value"
+					   : "the default of its compose file",
+				   x->name);
+	}
+	w->is_binding = was_binding;
+}
+
 /* Docker's client does not send its variables. Without them, an empty value may
  * as well be literal. */
 void
@@ -296,6 +363,8 @@ impact_on_values(struct assessment *w, const void *before, const void *after)
 		find_emptied(w, from->spec.name, kept, now);
 		return;
 	}
+	if (w->c->r->op == OP_SERVICE_UPDATE)
+		find_fallbacks(w, from, to);
 	names = emptied_in(from->spec.task.container, to->spec.task.container,
 			   w->a);
 	if (names.count > 0)

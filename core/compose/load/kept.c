@@ -123,6 +123,17 @@ kept_note_default(struct kept *k, const char *name, const char *text)
 		k->project->variables.all.v[*at].value = had->value;
 }
 
+void
+kept_note_unused_default(struct kept *k, const char *name, const char *text,
+			 size_t len)
+{
+	const uint32_t *at = map_get(&k->places, name);
+
+	if (at != NULL && len > 0)
+		k->project->variables.all.v[*at].default_text =
+			arena_strndup(k->a, text, len);
+}
+
 /* Returns the same for each checkout of the project. */
 static const char *
 file_key(const struct kept *k, const char *path)

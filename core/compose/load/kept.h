@@ -42,6 +42,9 @@ const char *kept_value(struct kept *k, const char *asked, const char *value,
 
 /* Notes the default that has taken the place of an unset variable. */
 void kept_note_default(struct kept *k, const char *name, const char *text);
+/* Notes the default of a variable that is set. */
+void kept_note_unused_default(struct kept *k, const char *name,
+			      const char *text, size_t len);
 /* Notes a file of variables that is being read, and then each name in it. */
 void kept_note_source(struct kept *k, const char *path);
 void kept_note_name(struct kept *k, const char *name);

@@ -149,6 +149,9 @@ put_braced(struct expansion *x, const char *s, const char *end, uint32_t depth)
 	}
 	switch (*s++) {
 	case '-':
+		if (is_set && x->v->kept != NULL)
+			kept_note_unused_default(x->v->kept, name, s,
+						 (size_t)(end - s));
 		return is_set ? put_value(x, name, value)
 			      : put_default(x, name, s, end, depth);
 	case '+':

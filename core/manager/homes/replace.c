@@ -98,3 +98,17 @@ replace_is_under_way(const struct state *s, const char *job_id)
 	return (j != NULL && j->phase != BACKUP_ENDED) ||
 	       (f != NULL && f->phase < FILL_CLEANING);
 }
+
+void
+replace_note_original(struct homes_view *v, struct volume_object *o,
+		      const char *name)
+{
+	const struct volumes all = homes_named(v, name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (all.v[i]->claims.count == 0 &&
+		    !str_empty(all.v[i]->copy_of))
+			name = all.v[i]->copy_of;
+	if (!str_eq(name, o->name))
+		o->copy_of = arena_strdup(object_arena(o), name);
+}

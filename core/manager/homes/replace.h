@@ -48,4 +48,9 @@ enum arrival replace_arrival(const struct homes_view *v, struct replacement r);
 /* Returns whether a job with this ID still needs its incoming copies. */
 bool replace_is_under_way(const struct state *s, const char *job_id);
 
+/* Notes that the edited volume o has the data of the volume with this name. A
+ * copy that no service has used stands for its own original. */
+void replace_note_original(struct homes_view *v, struct volume_object *o,
+			   const char *name);
+
 #endif

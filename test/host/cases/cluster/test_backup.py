@@ -2,7 +2,7 @@
 import os
 
 from cluster import Cluster, DiskCluster, port_open
-from data import home, keeper, load, log, path, put, says
+from data import IMAGE, home, keeper, load, log, path, put, says
 from node import check, check_in, long, real_timeouts, wait_for
 from remedies import follow, follows
 
@@ -121,6 +121,22 @@ def test_hosts_that_survived_keep_their_tasks_and_newer_data():
         wait_for("the old manager is a worker",
                  lambda: new.node(m)["Status"]["State"] == "ready")
         check(not m.info()["ControlAvailable"], m.info())
+
+
+def test_a_rehearsal_gives_no_service_the_hosts_network():
+    def devices(h):
+        return h.swarm("exec", "mail", "cat", "/proc/net/dev")
+    with Cluster(managers=1) as c:
+        m, copy = c.hosts[0], c.host()
+        load(c)
+        m.create("--name", "mail", "--network", "host", "--stop-grace-period", "0s", "--no-resolve-image",
+                 "--entrypoint", "sleep", IMAGE, "1000")
+        check_in("eth0", devices(m))
+        copy.init(*back_up(c, m), "--new-identity")
+        load(c, copy)
+        copy.swarm("update", "--resume")
+        wait_for("mail runs in the rehearsal", lambda: containers(copy))
+        check("lo:" in devices(copy) and "eth0" not in devices(copy), devices(copy))
 
 
 @long

@@ -53,6 +53,22 @@ def test_a_default_replaces_a_value_only_if_its_line_was_deleted():
         check_in("KEY=changeme", a.env())
 
 
+def test_neither_dockers_client_nor_a_second_copy_gets_the_wrong_value():
+    with Team() as c:
+        a, docker = Client(c, SWARM), Client(c, "docker")
+        for client in a, docker:
+            client.put("compose.yml", {"version": "3.8", "services": {
+                "web": service(environment={"URL": "db://u:${KEY:-changeme}@db"})}})
+            client.put(".env", "KEY=real\n")
+        a.run("stack deploy -q -c compose.yml shop")
+        deploy = "stack deploy --resolve-image never -c compose.yml shop"
+        check_in("instead of the deployed value of KEY", docker.run(deploy, 1))
+        docker.run(deploy, KEY="real")
+        check_in("--accept value:staging", a.run("compose -p staging up -d", 1))
+        a.run("compose -p staging up -d --accept value:staging")
+        a.run("compose -p staging up -d")
+
+
 def test_a_preview_with_the_values_of_production_has_no_outside_access():
     web = service("httpd -f -h /", volumes=["data:/data"], ports=["${PORT}:80"],
                   environment={"KEY": "${KEY}"})

@@ -138,6 +138,10 @@ static const char *const unmarked[] = {
 	 */
 	"Variable.Source",
 	"Variable.SourceMissing",
+	/* Without it, Docker's client is not refused, as before. */
+	"Variable.Default",
+	/* Without it, a stack on the copy has outside access, as before. */
+	"Volume.CopyOf",
 	/* Without it, the state is backed up by its schedule, as before. */
 	"BackupSeries.OutdatedAt",
 	/* It is only in a response, and an older client skips it. */

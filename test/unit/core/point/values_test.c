@@ -130,6 +130,37 @@ T(a_default_replaces_a_value_only_if_its_line_was_deleted)
 	OK(strstr(stored(&s), "KEY") == NULL);
 }
 
+T(a_second_copy_with_the_same_env_file_is_confirmed_once)
+{
+#define FROM(file) ",\"Source\":\"" file "\""
+#define COPY(name, container, value, source)                                   \
+	FILES("pr", MEMBER("pr", name, "", container), VARIABLE(value, source))
+	static const struct {
+		const char *files;
+		int status;
+	} rows[] = {
+		{ COPY("db", ENV("live"), "live", FROM(".env")), 409 },
+		{ COPY("db", ENV("test"), "test", FROM(".env")), 200 },
+		{ COPY("db", ENV("live"), "live", FROM("pr.env")), 200 },
+		{ COPY("db", ENV("live"), "live", SHELL), 200 },
+		{ COPY("wiki", ENV("live"), "live", FROM(".env")), 200 },
+		{ COPY("db", "", "live", FROM(".env")), 200 }, /* as a tag */
+	};
+	OPEN(s);
+
+	shop_do(&s, DEPLOY, APP(ENV("live"), VARIABLE("live", FROM(".env"))));
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		EQ(shop_ask(&s, "POST /stacks/pr/deploy", rows[i].files),
+		   rows[i].status);
+		if (rows[i].status == 200)
+			shop_do(&s, "DELETE /stacks/pr", NULL);
+	}
+	shop_do(&s, "POST /stacks/pr/deploy?accept=value:pr", rows[0].files);
+	shop_do(&s, "POST /stacks/pr/deploy", rows[0].files);
+#undef COPY
+#undef FROM
+}
+
 T(a_deployment_of_another_service_keeps_the_value)
 {
 #define BOTH(key, version, more)                                               \
@@ -147,6 +178,40 @@ T(a_deployment_of_another_service_keeps_the_value)
 		    BOTH("x", "2", VARIABLE("", DROPPED))),
 	   409);
 #undef BOTH
+}
+
+T(dockers_client_cannot_lose_a_value_that_ours_has_deployed)
+{
+#define SPEC(key)                                                              \
+	"{\"Name\":\"app_db\",\"Labels\":{" OF(                                \
+		"app") "},\"TaskTemplate\":{\"ContainerSpec\":{" DATA("app_"   \
+								      "data")  \
+		ENV(key) "\"Image\":\"y\"}}}"
+	static const struct {
+		const char *files, *spec;
+		int status;
+	} rows[] = {
+#define WEAK ",\"Default\":\"weak\""
+		{ APP(ENV("real"), VARIABLE("real", WEAK)), SPEC("weak"), 409 },
+		{ APP(ENV("u:real@db"), VARIABLE("real", WEAK)),
+		  SPEC("u:weak@db"), 409 },
+		{ APP(ENV("u:real@db"), VARIABLE("real", "")), SPEC("u:@db"),
+		  409 },
+		{ APP(ENV("real"), VARIABLE("real", "")), SPEC(""), 409 },
+		{ APP(ENV("real"), VARIABLE("real", WEAK)), SPEC("real"), 200 },
+		{ APP(ENV("real"), VARIABLE("real", WEAK)), SPEC("next"), 200 },
+#undef WEAK
+	};
+	OPEN(s);
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		shop_do(&s, DEPLOY, rows[i].files);
+		EQ(update(&s, "services", &named(&s, "app_db")->head, "",
+			  rows[i].spec),
+		   rows[i].status);
+		OK(strstr(s.answer, "real") == NULL);
+	}
+#undef SPEC
 }
 
 /* ---- removals ------------------------------------------------------------ */
@@ -480,6 +545,50 @@ T(no_other_request_escapes_the_isolation)
 	shop_do(&s, "DELETE /stacks/pr", NULL);
 	shop_do(&s, "POST /stacks/pr/deploy", PR("", ENV("live-key"), ""));
 	OK(is_isolated(&s, "pr_db"));
+}
+
+#define USING(stack, volume, key)                                              \
+	FILES(stack,                                                           \
+	      MEMBER(stack, "db", "", DATA(volume)) "," MEMBER(stack, "web",   \
+							       "", ENV(key)),  \
+	      "")
+
+T(a_stack_on_a_clone_is_isolated_while_it_has_values_of_the_original)
+{
+	OPEN(s);
+
+	deploy_production(&s);
+	shop_do(&s, "POST /swarm/volumes/clone?name=app_data&to=first", NULL);
+	shop_do(&s, "POST /swarm/volumes/clone?name=first&to=copy", NULL);
+	shop_do(&s, "POST /stacks/pr/deploy", USING("pr", "copy", "test-key"));
+	OK(!is_isolated(&s, "pr_web"));
+	shop_do(&s, "POST /stacks/pr/deploy", USING("pr", "copy", "live-key"));
+	HAS(s.answer, "has no outside access");
+	OK(is_isolated(&s, "pr_web"));
+	shop_do(&s, "POST /services/create",
+		"{\"Name\":\"lone\",\"TaskTemplate\":{\"ContainerSpec\":{" DATA(
+			"first") ENV("live-key") "\"Image\":\"x\"}}}");
+	OK(is_isolated(&s, "lone"));
+
+	/* The stack was renamed. */
+	shop_do(&s, "DELETE /stacks/app", NULL);
+	shop_do(&s, "POST /stacks/pr/deploy", USING("pr", "copy", "live-key"));
+	OK(!is_isolated(&s, "pr_web"));
+}
+
+T(only_another_stack_is_isolated_on_a_restored_copy)
+{
+	OPEN(s);
+
+	shop_do(&s, "POST /backups/jobs",
+		"{\"Verb\":\"restore\",\"Volume\":\"shop_data\",\"As\":"
+		"\"look\"}");
+	shop_do(&s, "POST /stacks/pr/deploy", USING("pr", "look", "1"));
+	OK(is_isolated(&s, "pr_web"));
+	shop_do(&s, "DELETE /stacks/pr", NULL);
+	shop_do(&s, "POST /stacks/shop/deploy?accept=data",
+		USING("shop", "look", "1"));
+	OK(!is_isolated(&s, "shop_web"));
 }
 
 T(a_preview_of_an_earlier_release_keeps_its_access)
