@@ -20,6 +20,7 @@
 #include "core/api/rights/rights.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers.h"
+#include "core/manager/homes/source.h"
 #include "core/model/disk_space.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
@@ -208,6 +209,20 @@ wanted(const struct service_mode *m)
 		       : 1;
 }
 
+/* Returns whether replicas on one host would write to the same data, although
+ * no label says that they may. */
+static bool
+shares_writes(const struct service *s, struct arena *a)
+{
+	const struct sources all = sources_of(s, &s->spec.task, a);
+
+	for (const struct source *x = all.v; x < all.v + all.count; x++)
+		if (x->writes && x->may_tie && !x->device && !x->per_slot &&
+		    x->unnamed == NULL)
+			return !source_writes_shared(&s->spec.labels);
+	return false;
+}
+
 static void
 put_service(struct overview *o, const void *object)
 {
@@ -222,6 +237,8 @@ put_service(struct overview *o, const void *object)
 	json_put_u64(w, "Replicas", wanted(&s->spec.mode));
 	if (s->stopped_at != 0)
 		json_put_bool(w, "Stopped", true);
+	if (shares_writes(s, o->c->a))
+		json_put_bool(w, "SharesWrites", true);
 	if (s->spec.task.container != NULL)
 		put_text(w, "Image", s->spec.task.container->image);
 	put_digest(w, s->pin);

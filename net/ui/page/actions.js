@@ -9,8 +9,13 @@ const FOLLOWED_MAX = 2; // running actions; a browser has only six connections
 
 // ---- actions ------------------------------------------------------------
 
+/** @type {(d: Service, n: number) => boolean} */
+const addsWriter = (d, n) => Boolean(d.SharesWrites) && n > Math.max(1, d.Replicas);
+
 /** @param {Service} d @param {number} n */
 function scaleEffect(d, n) {
+	if (addsWriter(d, n))
+		return `Starts ${count(n - d.Replicas, 'more task')}. All replicas on a host write to the same volume. That corrupts the data of a program that must be its only writer, such as a database.`;
 	if (n >= d.Replicas)
 		return n === d.Replicas ? `It has ${count(n, 'task')} now.` : `Starts ${count(n - d.Replicas, 'more task')}.`;
 	return n === 0 ? 'Stops all tasks. The service will be unavailable.' : `Stops ${d.Replicas - n} of ${d.Replicas} tasks.`;
@@ -34,9 +39,9 @@ const siteOf = (r) => r.URL.replace(/^\w+:\/\//, '');
 const ACTIONS = {
 	/** @type {ActionOn<Service>} */
 	scale: (d, n = d.Replicas) => ({ verb: 'Scale', line: `service scale ${d.Name}=${n}`, number: n,
-		interrupts: n < d.Replicas, effect: scaleEffect(d, n) }),
+		interrupts: n < d.Replicas || addsWriter(d, n), effect: scaleEffect(d, n) }),
 	/** @type {ActionOn<Service>} */
-	scaleUp: (d, n = 1) => ({ verb: 'Start', line: `service scale ${d.Name}=${n}`, number: n, effect: scaleEffect(d, n) }),
+	scaleUp: (d, n = 1) => ({ ...ACTIONS.scale(d, n), verb: 'Start' }),
 	/** @type {ActionOn<Service>} */
 	restart: (d) => ({ verb: 'Restart', line: `service update --force ${d.Name}`, interrupts: true,
 		effect: `Replaces every task, as an update does.${gap(d)}` }),

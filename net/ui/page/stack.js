@@ -81,6 +81,8 @@ const volumeSummary = (test) => summary('Volumes', VOLUMES, (v) => !isFormer(v) 
 const historyLine = (stack) => `stack history --format json ${stack}`;
 /** A request gets its number when it starts. @param {Words} x */
 const hasNumber = (x) => x.Number !== '-';
+/** Restarts, scalings and reruns are only events. @param {Words} x */
+const isRevision = (x) => hasNumber(x) && !x.Event;
 /** @param {string} stack */
 const historySection = (stack) => listSection('History', historyLine(stack), (list) => table([...list].reverse(), {
 	Revision: (x) => x.Number,
@@ -90,7 +92,7 @@ const historySection = (stack) => listSection('History', historyLine(stack), (li
 	Result: (x) => toned({ failed: 'bad', running: 'warn', queued: 'warn', removing: 'warn', overtaken: 'quiet', untried: 'quiet' }[x.Result],
 		x.Result === 'running' ? 'under way' : x.Result),
 	Message: (x) => lines([brief(x.Message), x.Reason && toned('quiet', brief(x.Reason))]),
-	'': (x) => buttons(hasNumber(x) && x !== list.filter(hasNumber).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number, hasFailed: x.Result === 'failed' }),
+	'': (x) => buttons(isRevision(x) && x !== list.filter(isRevision).at(-1) && actionButton(ACTIONS.returnTo, { Name: stack, To: x.Number, hasFailed: x.Result === 'failed' }),
 		hasNumber(x) && actionButton(ACTIONS.changes, { Name: stack, To: x.Number })),
 }, 'No revisions yet.'));
 

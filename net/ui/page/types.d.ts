@@ -41,7 +41,7 @@ interface Port { Published: number; Target: number; Protocol: string; Mode: stri
 
 interface Service extends Named {
 	ID: string; Mode: string; Replicas: number; Ports: Port[];
-	Stack?: string; Image?: string; Digest?: string; Update?: { State: string }; Stopped?: boolean;
+	Stack?: string; Image?: string; Digest?: string; Update?: { State: string }; Stopped?: boolean; SharesWrites?: boolean;
 }
 
 interface Amounts { MemoryBytes?: number; NanoCPUs?: number; Pids?: number }

@@ -202,7 +202,7 @@ const stacksView = () => [heading('Stacks'),
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [
 	heading(name, ...[membersOf(name).some((d) => d.Stopped) && ACTIONS.start, membersOf(name).some((d) => !d.Stopped && !isScaledToZero(d)) && ACTIONS.stop,
-		rowsOf(historyLine(name)).length > 1 && ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
+		rowsOf(historyLine(name)).filter(isRevision).length > 1 && ACTIONS.rollBackStack].map((a) => a && actionButton(a, { Name: name }))),
 	serviceTable(membersOf(name)),
 	routeSummary((r) => serviceNamed(r.Service)?.data.Stack === name),
 	volumeSummary((v) => isOfStack(v, name)),

@@ -105,6 +105,22 @@ def test_scaling_to_zero_invalid_numbers_and_the_back_button():
 
 
 @long
+def test_scaling_warns_of_a_second_writer():
+    with Cluster(1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser() as b:
+        Shop(c, is_protected=False).deploy({
+            "db": service(0, "rows:/d"), "reader": service(0, "rows:/d:ro"),
+            "worker": service(0, "files:/d", labels={"swarm.shared-writes": "true"})})
+        b.open(ui.address)
+        for name in "db", "reader", "worker":
+            visit(b, f"services/shop_{name}", f"shop_{name}.1")
+            ask(b, "Scale", f"swarm service scale shop_{name}=1")
+            b.type("2")
+            shows(b, "#action-effect", "Starts 1 more task")
+            warns = "write to the same volume" in text(b, "#action-effect")
+            check(warns == (name == "db") == b.run("$('action').matches('.interrupts')"), text(b, "#action"))
+
+
+@long
 def test_a_rollback_names_its_target():
     with Cluster(1) as c, Ui(c.hosts[0].host, "--no-open") as ui, Browser() as b:
         s = Shop(c, is_protected=False)
