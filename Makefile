@@ -366,6 +366,7 @@ SIM_WRAP += capture_step restic_step series_is_gone settings_update \
 SIM_WRAP += times_next election_step find_too_few_replicas find_host_down \
 	outbox_load outbox_message
 SIM_WRAP += policy_decide regression_of commands_in sample_due_ms
+SIM_WRAP += survey_address update_of_name health_notify health_is_outdated
 SIM_WRAP += rollout_advance rollout_must_pause maintenance_resume
 SIM_WRAP += rollback_to_state fill_switch due_points_step carry_delays
 SIM_OBJS = $(patsubst %.c,$(B)/%.o,$(wildcard test/sim/*.c test/sim/*/*.c))

@@ -290,6 +290,9 @@ uint64_t agent_stop_writers(struct agent *a, const struct strings *tasks,
 /* Returns whether the supervisors of all the volume's writers have confirmed a
  * lease. */
 bool agent_enforces_lease(const struct agent *a, const char *name);
+/* Returns whether tasks with routes run here, and the leases of all have
+ * expired. */
+bool agent_routes_are_fenced(const struct agent *a, uint64_t now_ms);
 /* Returns whether all of these supervisors can extend a short lease. */
 bool agent_extends_lease(const struct agent *a, const char *name);
 /* Retries the tasks that are waiting for their volumes, and forwards the leases

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/model/proxy/route.h"
 #include "core/model/text.h"
 
 /* A folder also changes through a mount of a path in it, or above it. */
@@ -94,6 +95,26 @@ lease_of(const struct agent *a, const struct local_task *lt)
 			first = *l;
 	}
 	return first;
+}
+
+bool
+agent_routes_are_fenced(const struct agent *a, uint64_t now_ms)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct local_task *lt = a->tasks[i];
+		uint64_t until_ms;
+
+		if (!has_started(lt) || lt->task == NULL ||
+		    routes_of(lt->task->endpoint).count == 0)
+			continue;
+		until_ms = lease_of(a, lt).until_ms;
+		if (until_ms == 0 || until_ms > now_ms)
+			return false;
+		any = true;
+	}
+	return any;
 }
 
 /* Until the disk was read, any volume may have guards. */

@@ -14,6 +14,7 @@
 struct disk_space;
 struct evidence;
 struct node;
+struct peer_addr;
 
 /* Valid for one call of the part. */
 struct feature_node {
@@ -27,10 +28,12 @@ struct feature_node {
 	const char *node_id, *cluster_id, *hostname;
 	const char *default_addr; /* of the host; or NULL */
 	const char *root_dir;
-	const struct disk_space *space; /* of root_dir */
-	const struct evidence *disk;	/* of the volumes */
-	bool can_check;			/* see struct node_config */
-	const struct state *state;	/* NULL unless this node is a manager */
+	const struct disk_space *space;	  /* of root_dir */
+	const struct evidence *disk;	  /* of the volumes */
+	bool can_check;			  /* see struct node_config */
+	const struct peer_addr *managers; /* the last known ones */
+	uint32_t manager_count;
+	const struct state *state; /* NULL unless this node is a manager */
 	/* NULL unless this node is the leader */
 	struct controllers *controllers;
 	struct agent *agent; /* NULL while the store is locked */

@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/model/proxy/proxy.h"
 
 /* clang-format off */
 #define THIS struct checks_report
@@ -18,7 +19,9 @@ TYPE(checks_report, "ChecksReport",
 	STRINGS(open_nodes, "OpenNodes", 5, 0),
 	STRINGS(closed_nodes, "ClosedNodes", 6, 0),
 	LIST(exposed, "Exposed", 7, 0, exposed_port),
-	PTR(claims, "Claims", 8, 0, port_claims));
+	PTR(claims, "Claims", 8, 0, port_claims),
+	LIST(probes, "Probes", 20, OMIT, address_probe),
+	U64(visit_age_ms, "VisitAgeMs", 21, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -84,7 +87,8 @@ report_is_valid(const void *report)
 
 	if (r->verdicts.count > CHECKS_MAX || r->wall_ns < 0 ||
 	    r->exposed.count > HOST_CHECK_PORTS_MAX ||
-	    (r->claims != NULL && !port_claims_are_valid(r->claims)))
+	    (r->claims != NULL && !port_claims_are_valid(r->claims)) ||
+	    r->probes.count > PROBED_ADDRESSES_MAX)
 		return false;
 	for (uint32_t i = 0; i < r->verdicts.count; i++)
 		if (!verdict_is_valid(r, &r->verdicts.v[i]))
@@ -121,12 +125,16 @@ store_verdict(struct plan *p, const struct node_object *n,
 struct checker {
 	struct arena arena;
 	struct strings isolated; /* see isolation_find() */
+	struct address_plan addresses;
 };
 
 static void
 checker_fini(void *state)
 {
-	arena_fini(&((struct checker *)state)->arena);
+	struct checker *c = state;
+
+	arena_fini(&c->arena);
+	address_plan_fini(&c->addresses);
 }
 
 static void
@@ -145,21 +153,47 @@ note_isolated(struct controllers *m, struct plan *p)
 void *
 checks_orders_for(struct feature_node *leader, const char *node_id)
 {
-	const struct checks_orders orders = { .others_serve = true };
-	const struct checker *c =
-		leader->controllers != NULL
-			? feature_state(leader->controllers, &checks_feature)
-			: NULL;
+	const struct checker *c;
+	struct checks_orders orders;
 
-	return c != NULL && strings_has(&c->isolated, node_id)
-		       ? arena_dup(leader->arena, &orders, sizeof(orders))
+	if (leader->controllers == NULL)
+		return NULL;
+	c = feature_state(leader->controllers, &checks_feature);
+	orders = (struct checks_orders){ strings_has(&c->isolated, node_id),
+					 address_plan_orders(&c->addresses,
+							     node_id) };
+	return orders.others_serve || orders.probes.count > 0
+		       ? model_dup(&checks_orders_type, &orders, leader->arena)
 		       : NULL;
+}
+
+static struct address_facts
+check_address(const struct controllers *m, const struct node_object *n,
+	      const char *address)
+{
+	const struct checker *c = feature_state(m, &checks_feature);
+
+	return address_plan_facts(&c->addresses, m, n, address);
+}
+
+static bool
+checks_changed(struct controllers *m, const struct change *change)
+{
+	const struct checker *c = feature_state(m, &checks_feature);
+
+	return (change->type == OBJECT_TASK
+			? proxy_is_task(change->after ?: change->before)
+			: TYPE_BIT(change->type) & (ON(NODE) | ON(CLUSTER))) &&
+	       address_plan_is_needed(&c->addresses, m->state);
 }
 
 static void
 checks_step(struct controllers *m, struct plan *p)
 {
+	struct checker *c = feature_state(m, &checks_feature);
+
 	note_isolated(m, p);
+	address_plan_step(&c->addresses, m, p);
 	state_each (struct node_object, n, m->state, OBJECT_NODE) {
 		const struct checks_report *r = checks_report_of(m, n->head.id);
 
@@ -174,7 +208,9 @@ const struct feature checks_feature = {
 	.name = "checks",
 	.size = sizeof(struct checker),
 	.fini = checker_fini,
+	.changed = checks_changed,
 	.step = checks_step,
+	.check_address = check_address,
 	.part = &checks_part,
 	.orders = &checks_orders_type,
 	.report = &checks_report_type,

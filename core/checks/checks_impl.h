@@ -5,6 +5,7 @@
 #include "core/checks/checks.h"
 #include "core/model/evidence.h"
 #include "core/overlay/view.h"
+#include "core/protocol/address_probe.h"
 #include "core/protocol/host_check.h"
 
 /* The kinds of problems, which also name the checks in reports. */
@@ -28,12 +29,15 @@ struct checks_report {
 	struct strings open_nodes, closed_nodes; /* of the down nodes */
 	struct exposed_ports exposed;
 	struct port_claims *claims; /* NULL: they are not known */
+	struct address_probes probes;
+	uint64_t visit_age_ms; /* at most; see evidence_age_ms() */
 };
 extern const struct type checks_report_type;
 
-/* From the leader to a node that is isolated. */
+/* From the leader to a node. */
 struct checks_orders {
-	bool others_serve; /* the other nodes work without this one */
+	bool others_serve; /* it is isolated, and the other nodes work */
+	struct address_probes probes;
 };
 extern const struct type checks_orders_type;
 
@@ -52,6 +56,54 @@ const struct check_verdict *checks_stored(const struct node_object *n,
 					  const char *check);
 
 void *checks_orders_for(struct feature_node *leader, const char *node_id);
+
+/* ---- addresses.c: which hosts probe which public addresses --------------- */
+
+/* On the leader. Begins as zeros. */
+struct address_plan {
+	struct arena arena;
+	LIST_OF(struct observer) observers;
+	LIST_OF(struct subject *) subjects;
+	struct map by_node, by_address;
+	uint64_t orders_hash;
+};
+
+bool address_plan_is_needed(const struct address_plan *x,
+			    const struct state *s);
+void address_plan_step(struct address_plan *x, struct controllers *m,
+		       struct plan *p);
+struct address_probes address_plan_orders(const struct address_plan *x,
+					  const char *node_id);
+struct address_facts address_plan_facts(const struct address_plan *x,
+					const struct controllers *m,
+					const struct node_object *n,
+					const char *address);
+void address_plan_fini(struct address_plan *x);
+
+/* ---- prober.c: a node probes those addresses ----------------------------- */
+
+struct probed {
+	char address[IP_TEXT_MAX];
+	uint64_t generation;
+	unsigned passed, failed;    /* enum proxy_ports */
+	unsigned misses[2], errors; /* in a row; misses are by port */
+};
+
+/* Begins as zeros. */
+struct prober {
+	struct arena arena;
+	LIST_OF(struct probed) all;
+	uint64_t call_id; /* 0: no call is running */
+	uint64_t due_ms;
+};
+
+/* These two return whether the report has changed. */
+bool prober_take_orders(struct prober *p, struct address_probes orders);
+bool prober_take_result(struct prober *p, const struct call_result *r,
+			uint64_t now_ms);
+void prober_step(struct prober *p, struct feature_node *n);
+uint64_t prober_deadline(const struct prober *p);
+struct address_probes prober_report(const struct prober *p, struct arena *a);
 
 /* ---- isolation.c: a host that cannot reach the tasks --------------------- */
 
@@ -128,6 +180,7 @@ struct visitors {
 	struct ip known[VISITORS_KNOWN]; /* the last ones that got through */
 	uint32_t known_count;		 /* ever */
 	bool wants_answers;
+	bool has_served; /* a visitor got through in the last interval */
 };
 
 /* ret is set only after a miss. */

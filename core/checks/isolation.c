@@ -18,7 +18,8 @@
 /* clang-format off */
 #define THIS struct checks_orders
 TYPE(checks_orders, "ChecksOrders",
-	BOOL(others_serve, "OthersServe", 1, 0));
+	BOOL(others_serve, "OthersServe", 1, 0),
+	LIST(probes, "Probes", 2, OMIT, address_probe));
 #undef THIS
 /* clang-format on */
 

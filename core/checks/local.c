@@ -32,6 +32,8 @@ struct node_checks {
 	struct local_check host, ports, overlay, programs, visitors;
 	struct port_histories histories;
 	struct visitors visits;
+	struct evidence visited; /* proved at the start of the interval */
+	struct prober prober;
 	bool is_urgent;
 	char held[IP_TEXT_MAX]; /* the floating address */
 	char route[ROUTE_MAX];	/* the last default route */
@@ -210,10 +212,11 @@ is_isolated(const struct feature_node *n)
 static void
 checks_take_orders(struct feature_node *n, const void *orders)
 {
-	const struct checks_orders *o = orders;
+	const struct checks_orders none = { 0 }, *o = orders ?: &none;
+	struct node_checks *self = n->self;
 
-	((struct node_checks *)n->self)->others_serve =
-		o != NULL && o->others_serve;
+	self->others_serve = o->others_serve;
+	self->has_news |= prober_take_orders(&self->prober, o->probes);
 }
 
 /* ---- the order ----------------------------------------------------------- */
@@ -429,6 +432,8 @@ judge_visitors(struct feature_node *n, const struct host_check_result *r)
 	outcome = visitors_judge(&self->visits, &self->order, r,
 				 self->visitors.evidence.has_failed, n->arena,
 				 &failure);
+	if (self->visits.has_served)
+		self->visited.proved_ms = self->visitors.evidence.checked_ms;
 	if (outcome == CHECK_MISSED &&
 	    (self->host.evidence.has_failed ||
 	     self->ports.evidence.has_failed || self->order.refuses_visitors))
@@ -516,6 +521,14 @@ checks_take_result(struct feature_node *n, const void *event)
 	take_exposed(self, r);
 }
 
+static void
+checks_take_probes(struct feature_node *n, const struct call_result *r)
+{
+	struct node_checks *self = n->self;
+
+	self->has_news |= prober_take_result(&self->prober, r, n->now.mono_ms);
+}
+
 static bool
 checks_take_packet(struct feature_node *n, struct bytes packet)
 {
@@ -600,6 +613,7 @@ checks_step(struct feature_node *n)
 	if (n->has_session && is_alone(n))
 		self->alone_ms = 0;
 	notice_new_ports(n);
+	prober_step(&self->prober, n);
 	if (run_due_ms(self) <= now_ms ||
 	    (!self->runs && is_isolated(n) != self->was_isolated))
 		begin_run(n);
@@ -625,7 +639,8 @@ checks_deadline(const struct feature_node *n)
 	if (!is_on(n))
 		return UINT64_MAX;
 	return min_u64(min_u64(run_due_ms(self), overlay_due_ms(n)),
-		       self->reported_ms + EVIDENCE_REPORT_MS);
+		       min_u64(prober_deadline(&self->prober),
+			       self->reported_ms + EVIDENCE_REPORT_MS));
 }
 
 static void *
@@ -642,6 +657,8 @@ checks_make_report(struct feature_node *n)
 		.closed_nodes = self->closed_nodes,
 		.exposed = self->exposed,
 		.claims = self->claims,
+		.probes = prober_report(&self->prober, n->arena),
+		.visit_age_ms = evidence_age_ms(&self->visited, now_ms),
 	};
 
 	for (enum check_kind k = 0; k < ARRAY_LEN(names); k++) {
@@ -678,6 +695,7 @@ checks_fini(void *part)
 	arena_fini(&self->exposed_arena);
 	arena_fini(&self->claims_arena);
 	arena_fini(&self->report_arena);
+	arena_fini(&self->prober.arena);
 }
 
 /* An order without ports makes the driver remove what it has created for
@@ -705,6 +723,7 @@ const struct feature_part checks_part = {
 	.leave = checks_leave,
 	.load = checks_load,
 	.take_event = checks_take_result,
+	.take_result = checks_take_probes,
 	.take_packet = checks_take_packet,
 	.orders_for = checks_orders_for,
 	.take_orders = checks_take_orders,

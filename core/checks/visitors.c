@@ -98,6 +98,7 @@ visitors_judge(struct visitors *h, const struct host_check_order *o,
 	bool passes = follow_addresses(h, o), stays_stuck = false;
 	const struct visit *stuck = NULL;
 
+	h->has_served = false;
 	for (uint32_t i = 0; i < HOST_CHECK_ADDRESSES; i++) {
 		struct door *d = &h->doors[i];
 		const bool serves = has_served(h, d, r);
@@ -106,6 +107,7 @@ visitors_judge(struct visitors *h, const struct host_check_order *o,
 		if (serves && !d->has_served && i != FLOATING)
 			h->lost[0] = '\0';
 		d->has_served |= serves;
+		h->has_served |= serves && i != FLOATING;
 		d->is_stuck =
 			v != NULL || (d->is_stuck && has_failed && !serves);
 		stays_stuck |= d->is_stuck;

@@ -31,10 +31,11 @@ struct stack_answer;
 /* Sets of object types, and of other causes for a step. */
 #define TYPE_BIT(type) (UINT64_C(1) << (type))
 #define ON(type) TYPE_BIT(OBJECT_##type)
+#define ON_ADDRESS_FACTS TYPE_BIT(60) /* see feature.check_address */
 #define ON_SYSTEM_TASKS TYPE_BIT(61)
 #define ON_IMAGES TYPE_BIT(62)	/* a node has listed its images */
 #define ON_VOLUMES TYPE_BIT(63) /* the controller of volumes had a step */
-_Static_assert(OBJECT_TYPE_COUNT <= 61, "each type has a bit");
+_Static_assert(OBJECT_TYPE_COUNT <= 60, "each type has a bit");
 
 /* A feature's objection to the success of a deployment whose tasks all run. */
 struct objection {
@@ -59,6 +60,19 @@ enum point_standing {
 	POINT_IS_ABSENT,  /* or it cannot be used now */
 	POINT_IS_UNKNOWN, /* a node has not reported to this leader yet */
 	POINT_IS_USABLE,
+};
+
+/* What is known about the way from visitors to a host's address. The numbers
+ * are sets of enum proxy_ports. */
+struct address_facts {
+	uint64_t passed;     /* another host gets an answer */
+	uint64_t failed;     /* none does, although other addresses answer */
+	uint64_t blocked;    /* the host's firewall drops public sources */
+	uint64_t admitted;   /* it lets them in */
+	bool is_pending;     /* a result is expected within seconds */
+	bool has_visitors;   /* they get through although the probes fail */
+	bool loses_visitors; /* the host sees handshakes that never complete */
+	bool is_open;	     /* a down host still accepts connections */
 };
 
 struct feature {
@@ -117,6 +131,10 @@ struct feature {
 	struct objection (*check_deployed)(const struct control_env *env,
 					   struct object_span services,
 					   struct arena *a);
+	/* Only one feature has this; core/manager/verdict asks it. */
+	struct address_facts (*check_address)(const struct controllers *m,
+					      const struct node_object *n,
+					      const char *address);
 	/* Adds what the user should know once the tasks of s run, in a. */
 	void (*warn_of_service)(const struct control_env *env,
 				const struct service *s, struct arena *a,

@@ -187,6 +187,10 @@ static struct feature_node
 view_of(struct node *n)
 {
 	const bool has_view = n->network.view != NULL && network_is_known(n);
+	const struct known_managers none = { 0 },
+				    *managers = n->identity != NULL
+							? identity_managers(n)
+							: &none;
 
 	return (struct feature_node){
 		.parts = n->features.parts,
@@ -201,6 +205,8 @@ view_of(struct node *n)
 		.root_dir = n->host.root_dir,
 		.space = &n->host.usage.disk,
 		.can_check = n->host.can_check,
+		.managers = managers->v.v,
+		.manager_count = managers->v.count,
 		.state = n->state,
 		.controllers = n->controllers,
 		.agent = n->agent,

@@ -72,7 +72,7 @@ greeting_write(const struct proxy_gate *g, struct buf *out)
 		    "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0");
 	else
 		buf_printf(out,
-			   "%s /.well-known/swarm/health HTTP/1.1\r\nHost: "
+			   "%s " PROXY_HEALTH_PATH " HTTP/1.1\r\nHost: "
 			   "%s\r\nConnection: close\r\n\r\n",
 			   g->watch.rejections % 2 == 0 ? "OPTIONS" : "GET",
 			   host);

@@ -2,6 +2,7 @@
 -- request runs none of them, unless its service has forward auth.
 local HOLD_MS, HOLD_STEP_MS = 30000, 25
 local ASK_S, ANSWER_BYTES_MAX, ANSWER_HEADERS_MAX = 40, 16384, 100
+local KNOCK_S, KNOCK_EVERY_S = 0.4, 5
 local TAKEN_BYTES_MAX = 12288
 local DECODINGS_MAX, HOPS_MAX, UNKNOWN = 3, 32, "0.0.0.0"
 -- The fields of a route.
@@ -51,6 +52,42 @@ core.register_action("hold", { "http-req" }, function(txn)
 			return
 		end
 		core.msleep(HOLD_STEP_MS)
+	end
+end)
+
+-- ---- the health check ------------------------------------------------------
+
+local function accepts(address)
+	local socket = core.tcp()
+
+	socket:settimeout(KNOCK_S)
+	local is_open = socket:connect(address)
+
+	socket:close()
+	return is_open
+end
+
+-- See health_quorum() for the text.
+local function has_quorum(text)
+	local missing, left = tonumber(text:match("^%d+")), select(2, text:gsub("%+", ""))
+
+	for address in text:gmatch("%+([^+]*)") do
+		if missing > 0 and missing <= left and accepts(address) then
+			missing = missing - 1
+		end
+		left = left - 1
+	end
+	return missing == 0
+end
+
+-- Runs only while the daemon is gone. If the managers are gone too, no other
+-- proxy is more current. Few checks wait for the knocks, however many come.
+core.register_action("quorum", { "http-req" }, function(txn)
+	local now_s = core.now().sec
+
+	if math.abs(now_s - (txn:get_var("proc.knocked") or 0)) >= KNOCK_EVERY_S then
+		txn:set_var("proc.knocked", now_s)
+		txn:set_var("proc.left_behind", has_quorum(txn:get_var("proc.quorum")))
 	end
 end)
 

@@ -10,6 +10,7 @@
 #include "core/base/hash.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/proxy/public_dns.h"
+#include "core/proxy/health.h"
 #include "core/proxy/proxy.h"
 
 static bool
@@ -18,11 +19,14 @@ should_close(const struct state *s, const struct node_object *n)
 	return proxy_is_closed(s, n->head.id) || !proxy_runs_on(s, n);
 }
 
+/* has_balancer may be some seconds old. A shutdown comes without notice, so the
+ * proxy looks again. */
 static bool
 should_leave(const struct state *s, const struct node_object *n,
 	     const struct proxy_status *status)
 {
-	return status->serves && status->has_balancer && should_close(s, n) &&
+	return status->serves && should_close(s, n) &&
+	       (status->has_balancer || n->maintenance == NODE_SHUTS_DOWN) &&
 	       proxy_has_relief(s, n);
 }
 
@@ -85,6 +89,7 @@ leaving_step(struct controllers *m, struct plan *p)
 	struct proxy_controller *c = feature_state(p->m, &proxy_feature);
 	uint64_t hash = 0;
 
+	c->owes_notices = false;
 	state_each (struct node_object, n, p->m->state, OBJECT_NODE) {
 		const uint64_t limit_ms = leaving_limit_ms(p->m->state, n);
 		const bool is_in_dns =
@@ -92,6 +97,7 @@ leaving_step(struct controllers *m, struct plan *p)
 		const int64_t until = dns_node_needed_until(
 			state_cluster(m->state), n->head.id);
 
+		c->owes_notices |= health_needs_notice(m->state, n);
 		if (limit_ms != 0 || is_in_dns)
 			hash = hash_add(hash + limit_ms + is_in_dns, n->head.id,
 					strlen(n->head.id));

@@ -1,5 +1,7 @@
 /* local.c - passes this node's items to its proxy, and the answers to the
  * agent. */
+#include <string.h>
+
 #include "core/agent/agent.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
@@ -7,6 +9,7 @@
 #include "core/manager/cert_find.h"
 #include "core/manager/controllers_impl.h"
 #include "core/overlay/view.h"
+#include "core/proxy/health.h"
 #include "core/proxy/proxy.h"
 #include "core/proxy/table.h"
 
@@ -29,6 +32,9 @@ struct node_proxy {
 	struct arena watches_arena;
 	struct proxy_watches watches; /* the leader's orders */
 	uint64_t leaves_until_ms;     /* see proxy_prepare_leave(); or 0 */
+	struct health health;
+	bool is_outdated; /* these two: of the last order */
+	uint64_t quorum_hash;
 };
 
 static void
@@ -71,6 +77,25 @@ period_of(struct net_items all, int64_t now_ns)
 	return p;
 }
 
+static uint64_t
+quorum_hash(const struct feature_node *n)
+{
+	const char *text = health_quorum(n, n->arena);
+
+	return net_item_hash(text, strlen(text));
+}
+
+static bool
+owes_notices(const struct feature_node *n)
+{
+	const struct proxy_controller *c =
+		n->controllers != NULL
+			? feature_state(n->controllers, &proxy_feature)
+			: NULL;
+
+	return c != NULL && c->owes_notices;
+}
+
 static void
 renew(struct feature_node *n)
 {
@@ -82,6 +107,10 @@ renew(struct feature_node *n)
 	const struct view_proxy_items all = view_proxy_items(n->view, &a);
 
 	o.is_urgent = self->is_urgent = checks_are_urgent(n);
+	o.is_outdated = self->is_outdated =
+		health_is_outdated(&self->health, n);
+	o.quorum = health_quorum(n, &a);
+	self->quorum_hash = quorum_hash(n);
 	o.items = all.tasks;
 	o.silent = all.silent;
 	o.watched = self->watches.stacks;
@@ -136,6 +165,11 @@ proxy_step(struct feature_node *n)
 		self->leaves_until_ms = 0;
 		self->generation = UINT64_MAX;
 	}
+	if (owes_notices(n))
+		health_notify(&self->health, n);
+	if (self->is_wanted &&
+	    self->is_outdated != health_is_outdated(&self->health, n))
+		self->generation = UINT64_MAX;
 	if (checks_refuse_visitors(n) && !self->refuses_visitors)
 		proxy_dismiss_clients(n);
 	self->refuses_visitors = checks_refuse_visitors(n);
@@ -151,7 +185,7 @@ proxy_step(struct feature_node *n)
 }
 
 static uint64_t
-proxy_deadline(const struct feature_node *n)
+order_deadline(const struct feature_node *n)
 {
 	const struct node_proxy *self = n->self;
 
@@ -161,6 +195,26 @@ proxy_deadline(const struct feature_node *n)
 	    (n->view != NULL && view_changed(n->view)))
 		return UINT64_MAX;
 	return n->now.mono_ms + plan_ms_until(n->now, self->period.until);
+}
+
+/* The driver's reports step the node often enough for health_is_outdated(). */
+static uint64_t
+proxy_deadline(const struct feature_node *n)
+{
+	const struct node_proxy *self = n->self;
+	const bool notifies = n->view != NULL && n->agent != NULL &&
+			      n->has_containers && owes_notices(n);
+
+	return min_u64(order_deadline(n),
+		       notifies ? self->health.notify_ms : UINT64_MAX);
+}
+
+static bool
+proxy_take_packet(struct feature_node *n, struct bytes packet)
+{
+	struct node_proxy *self = n->self;
+
+	return health_take_packet(&self->health, packet, n->now.mono_ms);
 }
 
 static void
@@ -243,6 +297,8 @@ proxy_take_report(struct feature_node *n, const void *report)
 
 	if (n->agent == NULL)
 		return;
+	if (self->quorum_hash != quorum_hash(n))
+		self->generation = UINT64_MAX;
 	if (!str_empty(r->status.failure) &&
 	    !str_eq(r->status.failure, self->last.status.failure))
 		n->say(n->node, true, "the proxy: %s", r->status.failure);
@@ -280,6 +336,7 @@ const struct feature_part proxy_part = {
 	.step = proxy_step,
 	.deadline = proxy_deadline,
 	.take_event = proxy_take_report,
+	.take_packet = proxy_take_packet,
 	.orders_for = proxy_orders_for,
 	.take_orders = proxy_take_orders,
 	.report = proxy_make_report,
@@ -330,6 +387,8 @@ proxy_why_unfit(const struct feature_node *n)
 {
 	const struct node_proxy *p = n->parts[feature_index(&proxy_feature)];
 
+	if (p->is_outdated)
+		return "has a proxy that is out of date";
 	if (n->agent == NULL || str_empty(p->last.unfit) ||
 	    !str_eq(p->last.task_id, agent_proxy(n->agent).task_id))
 		return NULL;

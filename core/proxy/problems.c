@@ -81,7 +81,7 @@ static const char *
 own_fault(const struct survey *v, const struct service *s,
 	  const struct route_spec *r)
 {
-	const struct reach reach = survey_reach(v, s, r->port);
+	const struct application_verdict app = application_verdict(v, s, r);
 	struct kvs users;
 	struct err e;
 
@@ -91,14 +91,8 @@ own_fault(const struct survey *v, const struct service *s,
 	if (!str_empty(r->users) &&
 	    proxy_users(v->state, r->users, v->a, &users, &e) < 0)
 		return arena_strdup(v->a, e.msg);
-	if (reach.ready == 0 && reach.closed > 0)
-		return arena_printf(
-			v->a,
-			reach.all_hang ? "its tasks accept connections on port "
-					 "%d, but do not respond to requests"
-				       : "no task accepts connections at "
-					 "0.0.0.0:%d",
-			(int)r->port);
+	if (app.fault == APPLICATION_REFUSES || app.fault == APPLICATION_HANGS)
+		return app.why;
 	for (uint32_t i = 0; i < v->serving.count; i++) {
 		const char *why =
 			kvs_get(&v->serving.v[i].status->refused, r->host);
@@ -152,7 +146,8 @@ find_route_broken(const struct search *s, const void *object,
 			continue;
 		ret->cause = arena_printf(s->a, "%s: %s",
 					  route_name(&all.v[i], s->a), why);
-		if (survey_reach(&v, service, all.v[i].port).all_hang)
+		if (application_verdict(&v, service, &all.v[i]).fault ==
+		    APPLICATION_HANGS)
 			return restart_tasks(s, service, ret);
 		ret->remedy = arena_printf(s->a,
 					   "fix the cause, then check: swarm "
@@ -237,18 +232,14 @@ find_task_unreachable(const struct search *s, const void *object,
 	return false;
 }
 
-/* Returns NULL if there is none. */
+/* Returns why requests that reach a task fail, or NULL. */
 static const char *
-traffic_fault(const struct route_traffic *t, struct arena *a)
+traffic_fault(const struct application_verdict *app)
 {
-	if (t->is_stalled)
-		return "its tasks do not respond to requests, and clients are "
-		       "timing out";
-	if (t->failing_percent == 0)
-		return NULL;
-	return arena_printf(a,
-			    "%d%% of its recent requests returned a 5xx status",
-			    (int)min_u64(t->failing_percent, 100));
+	return app->fault == APPLICATION_ERRS ||
+			       app->fault == APPLICATION_STALLS
+		       ? app->why
+		       : NULL;
 }
 
 static bool
@@ -257,17 +248,20 @@ find_route_failing(const struct search *s, const void *object,
 {
 	const struct service *service = object;
 	const struct route_specs all = routes_of(service->spec.endpoint);
-	const struct survey v = { s->env->state, s->env->controllers,
-				  s->env->now, .a = s->a };
+	struct survey v;
 
+	if (all.count == 0)
+		return false;
+	v = survey_of(s->env->state, s->env->controllers, s->env->now, s->a);
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct route_traffic t = survey_traffic(&v, &all.v[i]);
-		const char *why = traffic_fault(&t, s->a);
+		const struct application_verdict app =
+			application_verdict(&v, service, &all.v[i]);
+		const char *why = traffic_fault(&app);
 
 		if (why == NULL)
 			continue;
 		ret->cause = arena_printf(
-			s->a, "%s%s: %s", t.route,
+			s->a, "%s%s: %s", app.traffic.route,
 			i < PROXY_COUNTED_ROUTES ? "" : " and later routes",
 			why);
 		ret->remedy = arena_printf(s->a,
@@ -486,8 +480,10 @@ static void
 judge(const struct survey *v, const struct service *s, struct fault rules,
       struct route_row *row)
 {
-	const struct reach reach = survey_reach(v, s, row->spec.port);
-	const struct route_traffic t = survey_traffic(v, &row->spec);
+	const struct route_verdict site = route_verdict(v, s, &row->spec);
+	const struct reach reach = site.application.reach;
+	const struct route_traffic t = site.application.traffic;
+	const bool counts = site.state != SITE_CLOSED && !row->has_new_version;
 	const char *cert = row->reason;
 	struct fault outage, lapse = lapse_of(v, &reach, rules);
 
@@ -499,11 +495,13 @@ judge(const struct survey *v, const struct service *s, struct fault rules,
 		row->latency_ms = t.latency_sum_ms / t.requests;
 	}
 	outage = outage_of(v, s, row);
-	if (lapse.why == NULL && !row->has_new_version)
-		lapse.why = traffic_fault(&t, v->a);
-	row->state = outage.why != NULL || cert != NULL ? "down"
-		     : lapse.why != NULL		? "partial"
-							: "ready";
+	if (lapse.why == NULL && counts)
+		lapse.why = site.why;
+	row->state =
+		outage.why != NULL || cert != NULL || site.state == SITE_DOWN
+			? "down"
+		: lapse.why != NULL ? "partial"
+				    : "ready";
 	if (outage.why == NULL && cert != NULL &&
 	    (lapse.why == NULL || str_eq(lapse.verdict, ROUTE_WARNS)))
 		outage = (struct fault){ cert, ROUTE_WARNS };

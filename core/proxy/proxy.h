@@ -94,6 +94,7 @@ struct proxy_controller {
 	struct arena arena;
 	struct proxy_watches watches;
 	uint64_t leaving_hash; /* of all nodes' orders from leaving.c */
+	bool owes_notices;     /* see health_needs_notice() */
 };
 void changing_fini(void *controller);
 /* Returns whether this change of a task may affect the answers of its stack. */

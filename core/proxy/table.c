@@ -28,6 +28,8 @@ TYPE(proxy_order, "ProxyOrder",
 	I64(former_pid, "FormerPID", 25, 0),
 	I64(at_ns, "At", 20, 0),
 	BOOL(is_urgent, "IsUrgent", 21, 0),
+	BOOL(is_outdated, "IsOutdated", 40, 0),
+	STRING(quorum, "Quorum", 41, 0),
 	STRING(containers, "Containers", 30, 0));
 #undef THIS
 /* clang-format on */

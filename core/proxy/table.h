@@ -36,6 +36,8 @@ struct proxy_order {
 	int64_t next_pid;
 	const char *former_id; /* of the proxy before this one; or empty */
 	int64_t former_pid;
+	bool is_outdated; /* these two: see health.h */
+	const char *quorum;
 };
 extern const struct type proxy_order_type;
 

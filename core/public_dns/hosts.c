@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/host/encryption.h"
 #include "core/proxy/proxy.h"
 #include "core/public_dns/public_dns.h"
@@ -62,22 +63,26 @@ address_of(const struct controllers *m, const struct node_object *n,
 
 /* Returns the node's state, and the time at which the tables say it began. */
 static struct dns_host
-state_of(const struct state *s, const struct node_object *n, int64_t now_ns)
+state_of(const struct survey *v, const struct node_object *n,
+	 const char *address)
 {
-	const struct task *t = proxy_task_on(s, n->head.id);
+	const struct task *t = proxy_task_on(v->state, n->head.id);
 	const struct proxy_status *status = proxy_status_of(t);
-	struct dns_host ret = { .node_id = n->head.id, .since = now_ns };
+	const struct address_verdict x = address_verdict(v, n, address);
+	struct dns_host ret = { address, n->head.id, .since = v->now.wall_ns,
+				.has_answered = x.has_answered };
 
-	if (proxy_is_closed(s, n->head.id) || !proxy_runs_on(s, n) ||
+	if (proxy_is_closed(v->state, n->head.id) ||
+	    !proxy_runs_on(v->state, n) ||
 	    (status != NULL && status->is_leaving)) {
 		ret.state = DNS_HOST_LEAVING;
-	} else if (n->status.state == NODE_READY && status != NULL &&
-		   status->serves) {
+	} else if (x.state <= ADDRESS_DOUBTED &&
+		   n->status.state == NODE_READY) {
 		ret.state = DNS_HOST_SERVING;
-		ret.since = t->running_at ?: now_ns;
+		ret.since = t->running_at ?: ret.since;
 	} else {
 		ret.state = DNS_HOST_FAILING;
-		ret.since = n->down_since ?: now_ns;
+		ret.since = n->down_since ?: ret.since;
 	}
 	return ret;
 }
@@ -116,6 +121,7 @@ inherit(struct dns_host *h, const struct dns_host *was, int64_t now_ns)
 		h->since = was->since;
 	else if (h->state == DNS_HOST_SERVING)
 		h->since = now_ns;
+	h->has_answered |= was->has_answered;
 	h->has_records = was->has_records;
 	h->withdrawn_at = was->withdrawn_at;
 	h->ttl_s = was->ttl_s;
@@ -139,19 +145,20 @@ by_address(const void *x, const void *y)
 }
 
 struct dns_hosts
-hosts_find(const struct controllers *m, const struct lookups *l, int64_t now_ns,
+hosts_find(const struct controllers *m, const struct lookups *l, struct now now,
 	   struct arena *a)
 {
+	const struct survey v = { m->state, m, now, .a = a };
+	const int64_t now_ns = now.wall_ns;
 	const struct public_dns *d = public_dns_of(state_cluster(m->state));
 	const struct dns_hosts *stored = &dns_keeper_of(d)->hosts;
 	struct dns_hosts ret = { 0 };
 
 	state_each (struct node_object, n, m->state, OBJECT_NODE) {
-		struct dns_host h = state_of(m->state, n, now_ns);
+		const char *address = address_of(m, n, stored, a);
 
-		h.address = address_of(m, n, stored, a);
-		if (h.address != NULL)
-			add(&ret, h, a);
+		if (address != NULL)
+			add(&ret, state_of(&v, n, address), a);
 	}
 	for (uint32_t i = 0; i < stored->count; i++)
 		if (may_be_listed(l, stored->v[i].address) &&

@@ -22,7 +22,7 @@
 /* Returns what the tables should have, in a; the texts are borrowed. An address
  * that no node has any more stays while a record may have it. */
 struct dns_hosts hosts_find(const struct controllers *m,
-			    const struct lookups *l, int64_t now_ns,
+			    const struct lookups *l, struct now now,
 			    struct arena *a);
 
 #endif

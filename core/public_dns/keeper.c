@@ -20,9 +20,8 @@
 #define FRESH_MS 10000	    /* the age of a lookup that a change may rely on */
 #define RETRY_MS 10000	    /* doubles with each failure, */
 #define RETRY_MAX_MS 300000 /* up to this */
-#define OPEN_PORT_POLL_MS 1000
-#define BATCH_MAX 8		    /* names that one task changes */
-#define COMPARED_MAX 32		    /* names that one task compares */
+#define BATCH_MAX 8	    /* names that one task changes */
+#define COMPARED_MAX 32	    /* names that one task compares */
 #define PATIENCE_NS (10 * NS_PER_S) /* with a task that delays a new change */
 
 struct turn {
@@ -159,10 +158,9 @@ static void
 add_comparisons(struct turn *t, struct lexicon_call *call)
 {
 	struct arena *a = &t->p->arena;
-	const struct dns_hosts hosts =
-		hosts_find(t->p->m, t->l, t->p->now.wall_ns, a);
+	const struct dns_hosts hosts = hosts_find(t->p->m, t->l, t->p->now, a);
 	const struct update_basis b = { t->p->m, call->provider, &hosts,
-					t->p->now.wall_ns, a };
+					t->p->now, .a = a };
 	uint32_t i = t->l->keeper.compared;
 
 	for (; i < t->l->all.count && call->changes.count < COMPARED_MAX; i++) {
@@ -401,9 +399,8 @@ follow_host(struct turn *t, struct dns_host *h)
 	follow_ttl(t, h);
 	if (h->state == DNS_HOST_SERVING)
 		(void)plan_has_lasted(t->p, h->since, HOST_ADD_NS);
-	else if (h->state == DNS_HOST_FAILING &&
-		 plan_has_lasted(t->p, h->since, HOST_REMOVE_NS) && has)
-		plan_wake_in(t->p, OPEN_PORT_POLL_MS);
+	else if (h->state == DNS_HOST_FAILING)
+		(void)plan_has_lasted(t->p, h->since, HOST_REMOVE_NS);
 }
 
 static void
@@ -411,9 +408,9 @@ find_changes(struct turn *t)
 {
 	struct arena *a = &t->p->arena;
 	const struct update_basis b = { t->p->m, t->k->provider, &t->k->hosts,
-					t->p->now.wall_ns, a };
+					t->p->now, .a = a };
 
-	t->k->hosts = hosts_find(b.m, t->l, b.now_ns, a);
+	t->k->hosts = hosts_find(b.m, t->l, b.now, a);
 	for (uint32_t i = 0; i < t->l->all.count; i++) {
 		t->changes[i] = update_of_name(&b, &t->l->all.v[i]);
 		follow_change(t, &t->l->all.v[i], &t->changes[i]);

@@ -1,30 +1,12 @@
 /* problems.c - records that lead visitors to no proxy, and names that would do
  * so after the failure of a host. */
 #include "core/base/str.h"
-#include "core/checks/checks.h"
 #include "core/codec/strings.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/proxy/route.h"
 #include "core/public_dns/hosts.h"
 #include "core/public_dns/keeper.h"
 #include "core/public_dns/public_dns.h"
-
-static const struct node_object *
-node_of(const struct state *s, const struct dns_target *t)
-{
-	return state_get(s, OBJECT_NODE, str_or(t->node_id, ""));
-}
-
-/* A proxy keeps serving while only its daemon is down. */
-bool
-public_dns_is_dead(const struct state *s, const struct controllers *m,
-		   const struct dns_target *t)
-{
-	const struct node_object *n = node_of(s, t);
-
-	return n == NULL || (n->status.state == NODE_DOWN &&
-			     (m == NULL || checks_down_host(m, n->head.id) !=
-						   DOWN_HOST_OPEN));
-}
 
 /* Returns whether the cluster would delete the name's record t. */
 static bool
@@ -41,51 +23,67 @@ is_kept(const struct control_env *env, const struct dns_target *t,
 	       str_eq(dns_record_type(t->address), "A");
 }
 
-/* Returns the names of the service's routes that have this record. */
-static struct name_list
-names_at(const struct dns_target *t, const struct service *s, struct arena *a)
+/* The routes of a service that fail at one address. */
+struct dead_record {
+	struct address_verdict verdict;
+	struct strings names;
+};
+struct dead_records {
+	struct dead_record *v;
+	uint32_t count;
+};
+
+static void
+add_dead(struct dead_records *all, struct address_verdict x, const char *name,
+	 struct arena *a)
 {
-	const struct route_specs all = routes_of(s->spec.endpoint);
-	struct name_list ret = { 0 };
+	uint32_t i = 0;
 
-	for (uint32_t i = 0; all.count > 0 && i < t->names.count; i++) {
-		uint32_t k = 0;
+	while (i < all->count && !str_eq(all->v[i].verdict.address, x.address))
+		i++;
+	if (i == all->count)
+		*array_push(all, a) = (struct dead_record){ .verdict = x };
+	strings_add(&all->v[i].names, a, name);
+}
 
-		while (k < all.count && !str_eq(all.v[k].host, t->names.v[i]))
-			k++;
-		if (k < all.count)
-			name_list_add(&ret, a, t->names.v[i]);
+/* A doubted address has a problem of its host, and deleting it may not help. */
+static struct dead_records
+find_dead(const struct search *s, const struct service *service)
+{
+	const struct survey v = { s->env->state, s->env->controllers,
+				  s->env->now, .a = s->a };
+	const struct route_specs routes = routes_of(service->spec.endpoint);
+	struct dead_records ret = { 0 };
+
+	for (uint32_t i = 0; i < routes.count; i++) {
+		const struct address_verdicts all =
+			record_verdicts(&v, service, &routes.v[i]);
+
+		for (uint32_t k = 0; k < all.count; k++)
+			if (!all.v[k].serves &&
+			    all.v[k].state != ADDRESS_DOUBTED &&
+			    all.v[k].state != ADDRESS_STARTING)
+				add_dead(&ret, all.v[k], routes.v[i].host,
+					 s->a);
 	}
 	return ret;
 }
 
-static const char *
-fate_of(const struct search *s, const struct dns_target *t)
-{
-	if (str_empty(t->node_id))
-		return "does not point to a host of this cluster, although the "
-		       "other records do";
-	return arena_printf(s->a, "points to %s, which %s",
-			    str_or(t->hostname, t->node_id),
-			    node_of(s->env->state, t) != NULL
-				    ? "is down"
-				    : "was removed from the cluster");
-}
-
 static void
-describe(const struct search *s, const struct dns_target *t,
-	 const struct name_list *names, struct problem *p)
+describe(const struct search *s, const struct dead_record *x, struct problem *p)
 {
-	const struct node_object *n = node_of(s->env->state, t);
+	const struct node_object *n = x->verdict.node;
 	const bool is_first = p->record == NULL;
+	struct name_list names = { 0 };
 
-	p->cause = arena_printf(
-		s->a, "%s%s%s: the %s record %s %s", str_or(p->cause, ""),
-		is_first ? "" : "; ", name_list_text(names, s->a),
-		dns_record_type(t->address), t->address, fate_of(s, t));
-	p->record =
-		is_first ? t->address
-			 : arena_printf(s->a, "%s, %s", p->record, t->address);
+	for (uint32_t i = 0; i < x->names.count; i++)
+		name_list_add(&names, s->a, x->names.v[i]);
+	p->cause = arena_printf(s->a, "%s%s%s: %s", str_or(p->cause, ""),
+				is_first ? "" : "; ",
+				name_list_text(&names, s->a), x->verdict.why);
+	p->record = is_first ? x->verdict.address
+			     : arena_printf(s->a, "%s, %s", p->record,
+					    x->verdict.address);
 	if (n == NULL || (!is_first && !str_eq(p->node_id, n->head.id))) {
 		p->node_id = NULL;
 		p->since = 0;
@@ -95,43 +93,54 @@ describe(const struct search *s, const struct dns_target *t,
 	}
 }
 
+/* Returns whether the cluster is going to delete the record: see updates.h. */
+static bool
+is_automatic(const struct search *s, const struct dead_record *x)
+{
+	const struct public_dns *d =
+		public_dns_of(state_cluster(s->env->state));
+	const struct dns_target *t = public_dns_target(d, x->verdict.address);
+	const struct dns_host *h =
+		dns_host_at(&dns_keeper_of(d)->hosts, t->address);
+
+	for (uint32_t i = 0; i < t->names.count; i++)
+		if (!is_kept(s->env, t, t->names.v[i]))
+			return false;
+	return x->verdict.state != ADDRESS_UNREACHABLE ||
+	       (h != NULL && h->has_answered);
+}
+
 static bool
 find_record_dead(const struct search *s, const void *object,
 		 struct problem *ret)
 {
-	const struct public_dns *d =
-		public_dns_of(state_cluster(s->env->state));
-	bool is_foreign = false, is_automatic = true;
+	const struct dead_records all = find_dead(s, object);
+	bool is_foreign = false, is_unreachable = false;
 
-	for (uint32_t i = 0; i < d->targets.count; i++) {
-		const struct dns_target *t = &d->targets.v[i];
-		struct name_list names;
-
-		if (!public_dns_is_dead(s->env->state, s->env->controllers, t))
-			continue;
-		names = names_at(t, object, s->a);
-		if (names.count == 0)
-			continue;
-		describe(s, t, &names, ret);
-		is_foreign |= node_of(s->env->state, t) == NULL;
-		for (uint32_t k = 0; k < t->names.count; k++)
-			is_automatic &= is_kept(s->env, t, t->names.v[k]);
-	}
-	if (ret->record == NULL)
+	if (all.count == 0)
 		return false;
+	ret->is_routine = true;
+	for (const struct dead_record *x = all.v; x < all.v + all.count; x++) {
+		describe(s, x, ret);
+		is_foreign |= x->verdict.node == NULL;
+		is_unreachable |= x->verdict.state == ADDRESS_UNREACHABLE;
+		ret->is_routine &= is_automatic(s, x);
+	}
 	ret->remedy = arena_printf(
 		s->a,
-		"delete the records of %s at your DNS provider, because most "
+		"%sdelete the records of %s at your DNS provider, because most "
 		"clients do not try the next address in time%s",
+		is_unreachable
+			? "open ports 80 and 443 in the firewalls of the "
+			  "host and its provider; or "
+			: "",
 		ret->record,
 		is_foreign ? "; if a load balancer has that address, add it to "
 			     "--trusted-proxy"
 			   : "");
-	if (is_automatic)
-		ret->remedy =
-			"none: the cluster deletes the records of a host "
-			"that stays down for 30 seconds; see: swarm dns ls";
-	ret->is_routine = is_automatic;
+	if (ret->is_routine)
+		ret->remedy = "none: the cluster deletes the records of a host "
+			      "that fails for 30 seconds; see: swarm dns ls";
 	return true;
 }
 

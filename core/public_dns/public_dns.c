@@ -7,6 +7,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/system/lexicon.h"
 #include "core/manager/system/system.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/model/host/encryption.h"
 #include "core/model/proxy/route.h"
 #include "core/public_dns/keeper.h"
@@ -94,7 +95,9 @@ controller_changed(struct controllers *m, const struct change *c)
 	if (c->type == OBJECT_SERVICE)
 		return !has_same_hosts(c->before, c->after);
 	if (c->type == OBJECT_TASK)
-		return keeps && !str_empty(t->system);
+		return (keeps && !str_empty(t->system)) ||
+		       (proxy_is_task(t) &&
+			controller_of(m)->lookups.all.count > 0);
 	if (c->type == OBJECT_CLUSTER &&
 	    public_dns_of(c->before)->keeper != NULL)
 		return true;
@@ -109,8 +112,10 @@ controller_changed(struct controllers *m, const struct change *c)
 
 /* The user may delete a dead record at any moment, or may just have done so. */
 static void
-set_urgency(struct controllers *m, const struct public_dns *d)
+set_urgency(struct plan *p, const struct public_dns *d)
 {
+	const struct controllers *m = p->m;
+	const struct survey v = { m->state, m, p->now, .a = &p->arena };
 	struct lookups *l = &controller_of(m)->lookups;
 
 	for (uint32_t i = 0; i < l->all.count; i++)
@@ -118,8 +123,11 @@ set_urgency(struct controllers *m, const struct public_dns *d)
 			l->all.v[i].is_kept = false;
 	for (uint32_t i = 0; i < d->targets.count; i++) {
 		const struct dns_target *t = &d->targets.v[i];
+		const struct node_object *n = state_get(m->state, OBJECT_NODE,
+							str_or(t->node_id, ""));
 
-		if (!public_dns_is_dead(m->state, NULL, t))
+		if (n != NULL &&
+		    address_verdict(&v, n, t->address).state <= ADDRESS_DOUBTED)
 			continue;
 		for (uint32_t k = 0; k < t->names.count; k++)
 			lookups_find(l, t->names.v[k])->is_urgent = true;
@@ -179,7 +187,7 @@ controller_step(struct controllers *m, struct plan *p)
 	if (self->lookups.all.count > 0)
 		found = targets_find(m, &self->lookups, &self->departed,
 				     &p->arena);
-	set_urgency(m, &found);
+	set_urgency(p, &found);
 	if (keeper != NULL) {
 		found.keeper = model_dup(&dns_keeper_type, keeper, &p->arena);
 		keeper_step(m, p, &self->lookups, found.keeper);
@@ -255,6 +263,7 @@ const struct feature public_dns_feature = {
 	.name = "public-dns",
 	.size = sizeof(struct controller),
 	.fini = controller_fini,
+	.wakes = ON_ADDRESS_FACTS,
 	.changed = controller_changed,
 	.step = controller_step,
 	.part = &part,

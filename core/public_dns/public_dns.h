@@ -31,9 +31,4 @@ extern const struct checklist_item public_dns_checklist[];
 
 const struct lookups *public_dns_lookups(const struct controllers *m);
 
-/* Returns whether visitors who get this address reach no proxy. m may be NULL.
- */
-bool public_dns_is_dead(const struct state *s, const struct controllers *m,
-			const struct dns_target *t);
-
 #endif

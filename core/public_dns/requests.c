@@ -112,9 +112,18 @@ put_names(struct control_list *to, const struct filters *f,
 	const struct control *c = to->c;
 	const struct lookups *l = public_dns_lookups(c->env->controllers);
 	const struct dns_hosts hosts =
-		hosts_find(c->env->controllers, l, c->env->now.wall_ns, c->a);
-	const struct update_basis b = { c->env->controllers, provider, &hosts,
-					c->env->now.wall_ns, c->a };
+		hosts_find(c->env->controllers, l, c->env->now, c->a);
+	const struct update_basis b = {
+		c->env->controllers,
+		provider,
+		&hosts,
+		c->env->now,
+		c->a,
+		.is_preview =
+			provider != dns_keeper_of(public_dns_of(state_cluster(
+							  c->env->state)))
+					    ->provider
+	};
 
 	for (uint32_t i = 0; i < l->all.count; i++) {
 		const struct name_row row = row_of(&b, &l->all.v[i]);

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "core/base/str.h"
-#include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/verdict/verdict.h"
 #include "core/public_dns/created.h"
 #include "core/public_dns/hosts.h"
 
@@ -60,31 +60,66 @@ obstacle_of(const struct update_basis *b, const struct dns_lookup_result *r)
 	return ret;
 }
 
-/* A proxy keeps serving while only its daemon is down. */
+/* h may be NULL. */
+static enum address_state
+verdict_on(const struct update_basis *b, const struct dns_host *h)
+{
+	const struct survey v = { b->m->state, b->m, b->now, .a = b->a };
+	const struct node_object *n =
+		h != NULL ? state_get(v.state, OBJECT_NODE,
+				      str_or(h->node_id, ""))
+			  : NULL;
+
+	return n != NULL ? address_verdict(&v, n, h->address).state
+			 : ADDRESS_DEAD;
+}
+
+static bool
+has_lasted(const struct update_basis *b, const struct dns_host *h, int64_t ns)
+{
+	return llabs(b->now.wall_ns - h->since) >= ns;
+}
+
 static bool
 loses_records(const struct update_basis *b, const struct dns_host *h)
 {
 	if (h == NULL || h->state != DNS_HOST_FAILING)
 		return h == NULL || h->state != DNS_HOST_SERVING;
-	return llabs(b->now_ns - h->since) >= HOST_REMOVE_NS &&
-	       checks_down_host(b->m, h->node_id) != DOWN_HOST_OPEN;
+	return has_lasted(b, h, HOST_REMOVE_NS) &&
+	       (h->has_answered || verdict_on(b, h) != ADDRESS_UNREACHABLE);
 }
+
+static bool
+can_serve(const struct update_basis *b, const struct dns_host *h)
+{
+	return h != NULL && h->state == DNS_HOST_SERVING &&
+	       (b->is_preview || verdict_on(b, h) != ADDRESS_UNDECIDED);
+}
+
+/* The records that a name has now. */
+struct listing {
+	const struct strings *addresses;
+	uint32_t staying;
+	bool is_proved;	   /* one has answered a probe, and still has a proxy */
+	bool is_undecided; /* one may turn out to serve */
+};
 
 /* A name without a working record cannot wait for a host to prove itself. */
 static void
-add_hosts(const struct update_basis *b, const struct strings *listed,
-	  uint32_t staying, struct lexicon_change *c)
+add_hosts(const struct update_basis *b, const struct listing *l,
+	  struct lexicon_change *c)
 {
-	const bool is_urgent = c->keep.count == 0;
+	const bool is_urgent = c->keep.count == 0 && !l->is_undecided;
 
 	for (uint32_t i = 0; i < b->hosts->count; i++) {
 		const struct dns_host *h = &b->hosts->v[i];
 
-		if (h->state != DNS_HOST_SERVING ||
-		    strings_has(listed, h->address) ||
-		    (!is_urgent && llabs(b->now_ns - h->since) < HOST_ADD_NS) ||
+		if (strings_has(l->addresses, h->address) ||
+		    (!is_urgent && !has_lasted(b, h, HOST_ADD_NS)) ||
+		    (l->is_proved && !h->has_answered) ||
 		    (c->keep.count > 0 &&
-		     staying + c->add.count >= NAME_RECORDS_MAX))
+		     l->staying + c->add.count >= NAME_RECORDS_MAX) ||
+		    !can_serve(b, h))
 			continue;
 		*array_push(&c->add, b->a) = h->address;
 		*array_push(&c->keep, b->a) = h->address;
@@ -96,21 +131,26 @@ records_of(const struct update_basis *b, const char *name,
 	   const struct strings *listed)
 {
 	struct lexicon_change ret = { "A", .name = name };
-	uint32_t staying = 0;
+	struct listing l = { .addresses = listed };
 
 	for (uint32_t i = 0; i < listed->count; i++) {
 		const struct dns_host *h = dns_host_at(b->hosts, listed->v[i]);
+		const enum address_state state = verdict_on(b, h);
 
 		if (!is_a_record(listed->v[i]))
 			continue;
 		if (loses_records(b, h))
 			*array_push(&ret.remove, b->a) = listed->v[i];
 		else
-			staying++;
-		if (h != NULL && h->state == DNS_HOST_SERVING)
+			l.staying++;
+		if (can_serve(b, h))
 			*array_push(&ret.keep, b->a) = listed->v[i];
+		l.is_undecided |= state == ADDRESS_UNDECIDED;
+		l.is_proved |=
+			!b->is_preview && h != NULL && h->has_answered &&
+			(state == ADDRESS_SERVES || state == ADDRESS_OUTDATED);
 	}
-	add_hosts(b, listed, staying, &ret);
+	add_hosts(b, &l, &ret);
 	if (ret.keep.count == 0)
 		ret.remove.count = 0;
 	return ret;
@@ -143,13 +183,13 @@ update_of_name(const struct update_basis *b, const struct lookup *x)
 	ret.obstacle = obstacle_of(b, x->answer);
 	if (ret.obstacle == NULL && x->answer->addresses.count == 0 &&
 	    x->foreign_at != 0 &&
-	    llabs(b->now_ns - x->foreign_at) < NAME_FOREIGN_NS)
+	    llabs(b->now.wall_ns - x->foreign_at) < NAME_FOREIGN_NS)
 		ret.obstacle = "it pointed elsewhere a few minutes ago; if it "
 			       "stays empty, it gets the hosts' addresses";
 	if (ret.obstacle != NULL)
 		return ret;
 	if (x->has_route ||
-	    !created_has_expired(b->m->state, x->request.name, b->now_ns))
+	    !created_has_expired(b->m->state, x->request.name, b->now.wall_ns))
 		ret.records =
 			records_of(b, x->request.name, &x->answer->addresses);
 	else if (!x->answer->is_covered)

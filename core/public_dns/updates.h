@@ -8,6 +8,9 @@
  * - Only an answer from the zone's own servers counts.
  * - A record is removed only if the name keeps one of a host that is serving.
  *   The exception is a name that goes with its route: see created.h.
+ * - An address that other hosts cannot reach loses its record only if they
+ *   have reached it before. NAT or a firewall may keep out only them.
+ * - If they reach an address of the name, each new one must answer them too.
  * - A host that flaps changes nothing: see hosts.h.
  */
 #ifndef CORE_PUBLIC_DNS_UPDATES_H
@@ -24,8 +27,9 @@ struct update_basis {
 	const struct controllers *m;
 	const struct dns_provider *provider; /* its zones and handovers */
 	const struct dns_hosts *hosts;
-	int64_t now_ns;
+	struct now now;
 	struct arena *a;
+	bool is_preview; /* no host probes the addresses yet */
 };
 
 struct name_update {

@@ -131,7 +131,7 @@ outside_listen(struct outside *x, const struct host_check_order *o)
 static void
 note_visitor(struct look *l, const struct segment *s)
 {
-	if (!tap_is_visitor(l->o, s->to, s->from))
+	if (!tap_is_visitor(l->o, s->to, s->to_port, s->from))
 		return;
 	for (uint32_t i = 0; i < l->o->ports.count; i++)
 		l->o->ports.v[i].has_visitor |=

@@ -7,6 +7,7 @@
 #include "core/base/ip.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/protocol/address_probe.h"
 #include "exec/os/fs.h"
 #include "net/netlink/route.h"
 
@@ -72,10 +73,13 @@ tap_is_local(struct nl *host, const char *address, uint32_t *ret)
 
 bool
 tap_is_visitor(const struct host_check_order *o, uint32_t caller,
-	       uint32_t called)
+	       uint16_t caller_port, uint32_t called)
 {
 	char text[IP_TEXT_MAX];
 
+	if (caller_port >= PROBE_SOURCE_PORT &&
+	    caller_port < PROBE_SOURCE_PORT + PROBE_SOURCE_PORTS)
+		return false;
 	ip_v4_format(caller, text);
 	return caller != OWN_CALLER && caller != called &&
 	       caller >> 24 != 127 && !strings_has(&o->insiders, text);

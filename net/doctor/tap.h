@@ -28,6 +28,6 @@ bool tap_read_address(const char *text, uint32_t *ret);
 bool tap_is_local(struct nl *host, const char *address, uint32_t *ret);
 /* Returns whether the caller is outside of the cluster. */
 bool tap_is_visitor(const struct host_check_order *o, uint32_t caller,
-		    uint32_t called);
+		    uint16_t caller_port, uint32_t called);
 
 #endif

@@ -112,7 +112,7 @@ read_handshakes(int fd, int bridge, const struct host_check_order *o,
 		    at.sll_pkttype == PACKET_HOST &&
 		    all->count < ARRAY_LEN(all->v) &&
 		    (s.flags & (SEGMENT_SYN | SEGMENT_ACK)) == SEGMENT_SYN &&
-		    tap_is_visitor(o, s.from, s.to))
+		    tap_is_visitor(o, s.from, s.from_port, s.to))
 			all->v[all->count++] =
 				(struct handshake){ s, .link = at.sll_ifindex };
 }

@@ -18,6 +18,7 @@
 #include "core/proxy/config.h"
 #include "core/proxy/cuts.h"
 #include "core/proxy/gates.h"
+#include "core/proxy/health.h"
 #include "core/proxy/samples.h"
 #include "core/proxy/traffic.h"
 #include "exec/os/clock.h"
@@ -65,6 +66,7 @@ struct proxy_driver {
 	struct balancers balancers;
 	uint64_t leave_ms; /* when the order to leave came; 0: it stays */
 	bool has_left;
+	uint64_t renew_ms; /* see health.h */
 	uint64_t count_ms; /* when to count the requests next */
 	uint64_t apply_ms; /* when to change the worker next */
 	uint64_t reported_ms, reported_hash; /* of the last report */
@@ -127,6 +129,9 @@ proxy_driver_order(struct proxy_driver *d, struct proxy_parcel order)
 	if (t != NULL && d->wanted != NULL &&
 	    !strings_equal(&t->order.watched, &d->wanted->order.watched))
 		d->count_ms = 0;
+	if (t != NULL && d->wanted != NULL &&
+	    t->order.is_outdated != d->wanted->order.is_outdated)
+		d->renew_ms = 0;
 	if (d->wanted != d->running)
 		proxy_table_free(d->wanted);
 	d->wanted = t;
@@ -317,6 +322,8 @@ may_close(struct proxy_driver *d, struct arena *a)
 	balancers_read(&d->balancers,
 		       master_ask(d->dir, a, "@1 " BALANCERS_COMMAND),
 		       clock_mono_ms());
+	if (d->balancers.count == 0 && d->wanted->settings->trusted.count == 0)
+		return true;
 	return balancers_have_noticed(&d->balancers, clock_mono_ms()) &&
 	       master_requests(d->dir, &requests) &&
 	       !sessions_have_long_request(buf_cstr(&requests));
@@ -395,6 +402,7 @@ reload(struct proxy_driver *d, struct arena *a)
 	traffic_reloaded(&d->traffic);
 	balancers_reloaded(&d->balancers, d->leave_ms != 0, clock_mono_ms());
 	d->serves = true;
+	d->renew_ms = 0;
 	d->owes_reload = false;
 	d->retired = (struct strings){ 0 };
 }
@@ -498,6 +506,15 @@ check_tasks(struct proxy_driver *d)
 }
 
 static void
+renew_health(struct proxy_driver *d, struct arena *a)
+{
+	if (!d->serves || clock_mono_ms() < d->renew_ms)
+		return;
+	d->renew_ms = clock_mono_ms() + HEALTH_RENEW_MS;
+	(void)master_ask(d->dir, a, "%s", health_command(&d->wanted->order, a));
+}
+
+static void
 work(struct proxy_driver *d, struct arena *a)
 {
 	wake_at(d, probes_step(&d->probes, d->wanted));
@@ -508,6 +525,7 @@ work(struct proxy_driver *d, struct arena *a)
 		return;
 	if (d->apply_ms <= clock_mono_ms())
 		apply(d, a);
+	renew_health(d, a);
 	cut_lost(d);
 	if (d->count_ms <= clock_mono_ms()) {
 		count_requests(d);

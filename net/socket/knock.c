@@ -42,32 +42,62 @@ begin_connecting(int fd, const struct ip *to, uint16_t port)
 	       errno == EINPROGRESS;
 }
 
+static bool
+closes_with_reset(int fd)
+{
+	const struct linger reset = { .l_onoff = 1 };
+
+	return setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) ==
+	       0;
+}
+
+static void
+prefer_source_port(int fd, const struct ip *to, uint16_t port)
+{
+	struct sockaddr_in four = { AF_INET, .sin_port = htons(port) };
+	struct sockaddr_in6 six = { AF_INET6, .sin6_port = htons(port) };
+	const bool is_v4 = ip_is_v4(to);
+
+	/* After a failure, the kernel chooses the port. */
+	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 },
+			 sizeof(int));
+	(void)bind(fd,
+		   is_v4 ? (struct sockaddr *)&four : (struct sockaddr *)&six,
+		   is_v4 ? sizeof(four) : sizeof(six));
+}
+
 /* On a socket that connects, TCP_DEFER_ACCEPT delays the acknowledgement of the
  * SYN (tcp_rcv_synsent_state_process() in net/ipv4/tcp_input.c). */
 void
 knock_begin(struct knock *k, const struct ip *to, uint16_t port)
 {
-	const struct linger reset = { .l_onoff = 1 };
-
 	k->fd = open_socket(to);
-	if (k->fd < 0 ||
-	    setsockopt(k->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) <
-		    0 ||
+	if (k->fd < 0 || !closes_with_reset(k->fd) ||
 	    setsockopt(k->fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){ 1 },
 		       sizeof(int)) < 0 ||
 	    !begin_connecting(k->fd, to, port))
 		finish(k, -errno);
 }
 
-static void
-take_answer(struct knock *k)
+int
+knock_from(uint16_t from, const struct ip *to, uint16_t port)
+{
+	own_fd int fd = open_socket(to);
+
+	if (fd < 0 || !closes_with_reset(fd))
+		return -1;
+	prefer_source_port(fd, to, from);
+	return begin_connecting(fd, to, port) ? fs_take(&fd) : -1;
+}
+
+int
+knock_result(int fd)
 {
 	int code = 0;
 	socklen_t len = sizeof(code);
 
-	if (getsockopt(k->fd, SOL_SOCKET, SO_ERROR, &code, &len) < 0)
-		code = errno;
-	finish(k, -code);
+	return getsockopt(fd, SOL_SOCKET, SO_ERROR, &code, &len) < 0 ? -errno
+								     : -code;
 }
 
 void
@@ -91,7 +121,7 @@ knock_wait(struct knock *v, size_t count, uint64_t ms)
 			return;
 		for (size_t i = 0; i < count; i++)
 			if (p[i].revents != 0)
-				take_answer(&v[i]);
+				finish(&v[i], knock_result(v[i].fd));
 	}
 }
 

@@ -24,6 +24,12 @@ void knock_wait(struct knock *v, size_t count, uint64_t ms);
 /* Gives up, with -ETIMEDOUT, unless k has ended. */
 void knock_end(struct knock *k);
 
+/* Begins to connect, from the given source port if that is free. Returns a
+ * non-blocking socket that is closed with a reset, or -1. */
+int knock_from(uint16_t from, const struct ip *to, uint16_t port);
+/* Returns 0 or -errno, once that socket is writable. */
+int knock_result(int fd);
+
 /* Completes a connection, and sends a short text. Returns the socket, or -1 if
  * that is not done in time. */
 int knock_with(const struct ip *to, uint16_t port, struct bytes text,

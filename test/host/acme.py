@@ -56,11 +56,10 @@ class Zone(Ear):
         alias = self.get(name, CNAME)
         if alias and kind != CNAME:
             return self.answers(name, CNAME) + self.answers(alias, kind)
-        if not self.get(name, kind):
-            return []
-        data = self.DATA[kind](self.get(name, kind))
-        return [encoded(name) + struct.pack("!HHIH", kind, 1, 1, len(data)) +
-                data]
+        values = self.get(name, kind) or []
+        found = map(self.DATA.get(kind), values if isinstance(values, list) else [values])
+        return [encoded(name) + struct.pack("!HHIH", kind, 1, 1, len(data)) + data
+                for data in found]
 
     def hear(self, said, peer):
         at, words, self.asker = 12, [], peer[0]

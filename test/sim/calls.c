@@ -8,6 +8,7 @@
 #include "core/manager/runs/zones.h"
 #include "core/node/link/peers_message.h"
 #include "core/notify/delivery.h"
+#include "core/protocol/address_probe.h"
 #include "core/protocol/dns_lookup.h"
 #include "core/protocol/errand.h"
 #include "core/protocol/user_keys.h"
@@ -66,6 +67,7 @@ static const struct {
 	const struct call_kind *kind;
 	call_fn *answer;
 } kinds[] = {
+	{ &address_probe_call, reach_probe },
 	{ &errand_call, ca_answer },
 	{ &dns_lookup_call, public_dns_answer },
 	{ &delivery_call, receivers_answer },

@@ -430,7 +430,8 @@ make_node(struct host *h, const struct stored *stored)
 				 .addrs = &addrs,
 				 .upkeep = machine_start_daemon(h),
 				 .stored = stored,
-				 .can_check = sim_has(h->w, WITH_PROBLEMS),
+				 .can_check = sim_has(h->w, WITH_PROBLEMS) ||
+					      sim_has(h->w, WITH_DNS),
 				 .locked = stored == NULL };
 
 	describe(h, &description, &addrs, v);

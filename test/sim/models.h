@@ -74,13 +74,15 @@ bool user_wait(struct world *w, uint64_t seconds);
 /* Fills in the zeroed result, if its kind has one. Returns NULL, or why the
  * call fails. The daemon may have died since it made the call. */
 typedef const char *call_fn(struct host *h, const void *request, void *result);
-call_fn ca_answer, receivers_answer, team_write_keys, public_dns_answer;
+call_fn ca_answer, receivers_answer, team_write_keys, public_dns_answer,
+	reach_probe;
 void calls_take(struct host *h, const struct call_order *o);
 void calls_take_check(struct host *h, const struct doctor_check_body *b);
 
 /* ---- other effects ------------------------------------------------------- */
 
 const char *public_dns_address(const struct host *h);
+void reach_check_health(struct host *h); /* after an order to its proxy */
 void segment_take_order(struct host *h, const struct floating_order *o);
 /* Returns the packed pair of a user's own certificate. */
 struct bytes ca_read_pair(struct world *w, const char *chain);

@@ -15,8 +15,8 @@
 #include "core/proxy/rules.h"
 #include "core/proxy/samples.h"
 #include "core/proxy/table.h"
+#include "test/sim/models.h"
 #include "test/sim/record.h"
-#include "test/sim/sim.h"
 
 /* ---- the user ------------------------------------------------------------ */
 
@@ -141,6 +141,7 @@ on_applied(struct world *w, void *ctx, uint64_t arg)
 	for (uint32_t i = 0; i < h->proxy->draining.count; i++)
 		*array_push(&r.status.released, &a) =
 			arena_strdup(&a, h->proxy->draining.v[i].task_id);
+	r.status.is_leaving = r.status.has_left = h->proxy->order.leave_ms != 0;
 	r.status.cert_version = h->proxy->cert_version;
 	if (h->proxy_fault == PROXY_FAILS)
 		r.status.failure = "the configuration is refused";
@@ -206,6 +207,7 @@ routes_take_order(struct host *h, const struct effect *e)
 		samples_inherit(t, h->proxy);
 	routes_forget(h);
 	h->proxy = t;
+	reach_check_health(h);
 	world_at(h->w, h, h->w->us + dice(h->w, 300 * US_PER_MS), on_applied, h,
 		 0);
 }

@@ -351,6 +351,7 @@ struct world {
 	/* models.h; NULL: the seed omits the feature */
 	struct arena arena;
 	struct authority *authority;
+	struct public_ways *public_ways;
 	struct dns_zone *dns_zone;
 	struct segment *segment;
 	struct monitor *monitor;

@@ -2,16 +2,15 @@
  * causes.c - which problem follows from which, and how users are affected. A
  * cause is named only if the tables show the connection.
  */
-#include <stdlib.h>
-
 #include "core/api/problems/finders.h"
-#include "core/api/problems/standing.h"
+#include "core/api/problems/sites.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/name_clash.h"
+#include "core/manager/system/system.h"
 #include "core/model/backup_job.h"
 #include "core/model/compose_names.h"
 #include "core/model/drill.h"
@@ -20,11 +19,19 @@
 
 /* A host is silent for a while before it counts as down. */
 #define NOTICE_NS (60 * NS_PER_S)
-#define APPLICATIONS_NAMED 12
+
+/* The state of the sites is the same for all problems, so few state it. */
+struct trace {
+	const struct search *s;
+	struct problems all;
+	struct sites sites;
+	bool has_down, has_others; /* they have been stated */
+};
 
 /* The loss of a host, or of the disk of its volumes. */
 struct outage {
 	const struct search *s;
+	struct sites sites;
 	const struct node_object *n;
 	/* services that are missing a task because of it */
 	struct service_span hit;
@@ -41,25 +48,6 @@ add_application(const struct search *s, struct strings *names,
 	if (problem_may_name(s, o))
 		strings_add(names, s->a,
 			    str_or(claims_stack(s->homes, o), o->name));
-}
-
-/* These names are short, and a reader looks for one of them, so the list is
- * longer than others. */
-static struct name_list
-list_of(const struct strings *names, struct arena *a)
-{
-	struct name_list ret = { 0 };
-
-	for (uint32_t i = 0; i < names->count && i < APPLICATIONS_NAMED; i++)
-		ret = (struct name_list){
-			i > 0 ? arena_printf(a, "%s, %s", ret.text, names->v[i])
-			      : names->v[i],
-			1
-		};
-	if (names->count > APPLICATIONS_NAMED)
-		ret.text = arena_printf(a, "%s and %u more", ret.text,
-					names->count - APPLICATIONS_NAMED);
-	return ret;
 }
 
 /* ---- services ------------------------------------------------------------ */
@@ -164,22 +152,6 @@ find_missing(const struct outage *o, const struct service *s, bool is_site)
 
 /* ---- effects ------------------------------------------------------------- */
 
-/* Returns its first route or published port, or NULL. */
-static const char *
-site_of(const struct service *s, struct arena *a)
-{
-	const struct route_specs all = routes_of(s->spec.endpoint);
-
-	for (uint32_t i = 0; i < all.count; i++)
-		if (all.v[i].port != 0)
-			return route_name(&all.v[i], a);
-	return s->endpoint.ports.count == 0
-		       ? NULL
-		       : arena_printf(a, "%s (port %llu)", s->spec.name,
-				      (unsigned long long)s->endpoint.ports.v[0]
-					      .published_port);
-}
-
 static void
 add_effect(struct problem *p, const char *what, const struct name_list *names,
 	   struct arena *a)
@@ -191,62 +163,59 @@ add_effect(struct problem *p, const char *what, const struct name_list *names,
 				     name_list_text(names, a));
 }
 
-static int
-by_text(const void *x, const void *y)
+/* A headline with only the sites of one problem would read as if the others
+ * were up. */
+static void
+add_sites_down(struct trace *t, struct problem *p)
 {
-	return str_cmp_natural(*(const char *const *)x,
-			       *(const char *const *)y);
-}
+	const struct name_list all =
+		sites_text(t->sites, SITE_IS_UNREACHED, SITE_IS_DOWN, t->s->a);
 
-static bool
-is_site_down(const struct search *s, const struct survey *v,
-	     const struct service *x)
-{
-	return x != NULL && !service_is_of_drill(x) &&
-	       site_of(x, s->a) != NULL &&
-	       standing_is_down(standing_of(s->env, v, x));
-}
-
-/* A headline that named only the sites of one problem would read as if the
- * others were up. */
-static struct name_list
-find_sites_down(const struct search *s, const struct survey *v)
-{
-	struct strings sites = { 0 };
-
-	state_each (struct service, x, s->env->state, OBJECT_SERVICE)
-		if (problem_may_name(s, x) && is_site_down(s, v, x))
-			*array_push(&sites, s->a) = site_of(x, s->a);
-	if (sites.count > 1)
-		qsort(sites.v, sites.count, sizeof(*sites.v), by_text);
-	return list_of(&sites, s->a);
+	add_effect(p, "Sites down", &all, t->s->a);
+	t->has_down = true;
 }
 
 static void
-describe(const struct outage *o, struct problem *p)
+add_sites_failing(struct trace *t, struct problem *p)
 {
-	struct name_list sites = { 0 }, degraded = { 0 }, others = { 0 };
+	struct arena *a = t->s->a;
+	const struct name_list errors = sites_text(t->sites, SITE_HAS_ERRORS,
+						   SITE_HAS_ERRORS, a),
+			       partial = sites_text(t->sites, SITE_IS_PARTIAL,
+						    SITE_IS_PARTIAL, a);
+
+	add_effect(p, "Sites with errors", &errors, a);
+	add_effect(p, "Sites down for some visitors", &partial, a);
+	t->has_others = true;
+}
+
+static void
+describe(struct trace *t, const struct outage *o, struct problem *p)
+{
+	struct name_list degraded = { 0 }, others = { 0 };
 	struct arena *a = o->s->a;
-	const struct name_list waiting = list_of(&o->waiting, a);
+	const struct name_list waiting = sites_list(&o->waiting, a);
+	bool hits_site = false;
 
 	state_each (struct service, s, o->s->env->state, OBJECT_SERVICE) {
-		const char *site = s->stopped_at == 0 ? site_of(s, a) : NULL;
+		const struct site *site = sites_worst(t->sites, s);
 		const struct service *missing =
 			site != NULL ? find_missing(o, s, true) : NULL;
 
 		if (!problem_may_name(o->s, s))
 			continue;
-		if ((is_hit(o, s) || missing != NULL) && is_down(o->s, s))
-			name_list_add(site != NULL ? &sites : &others, a,
-				      site ?: s->spec.name);
+		if (site == NULL && is_hit(o, s) && is_down(o->s, s))
+			name_list_add(&others, a, s->spec.name);
+		else if (site != NULL && site->health == SITE_IS_DOWN)
+			hits_site |= is_hit(o, s) || missing != NULL;
 		else if (missing != NULL)
-			name_list_add(&degraded, a,
-				      arena_printf(a,
-						   "%s is running without %s",
-						   site, missing->spec.name));
+			name_list_add(
+				&degraded, a,
+				arena_printf(a, "%s is running without %s",
+					     site->name, missing->spec.name));
 	}
-	if (sites.count > 0)
-		add_effect(p, "Sites down", &o->s->sites_down, a);
+	if (hits_site)
+		add_sites_down(t, p);
 	add_effect(p, "Sites affected", &degraded, a);
 	add_effect(p, "Data unavailable", &waiting, a);
 	add_effect(p, "Services down", &others, a);
@@ -261,33 +230,15 @@ problem_fails_requests(const struct problem *p)
 	       str_eq(p->kind, "task-unreachable");
 }
 
-static bool
-has_failing_route(struct problems all, const struct service *s)
-{
-	for (size_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i].id, s->head.id) &&
-		    problem_fails_requests(&all.v[i]))
-			return true;
-	return false;
-}
-
-/* Returns the problem of DNS records by which visitors miss s, or NULL. */
-static const struct problem *
-dead_records(const struct problems *all, const struct service *s)
-{
-	for (size_t i = 0; i < all->count; i++)
-		if (all->v[i].record != NULL &&
-		    str_eq(all->v[i].id, s->head.id))
-			return &all->v[i];
-	return NULL;
-}
-
+/* Returns the DNS records of s that only the user can delete, or NULL. */
 static const char *
 record_to_delete(struct problems all, const struct service *s)
 {
-	const struct problem *p = dead_records(&all, s);
-
-	return p != NULL && !p->is_routine ? p->record : NULL;
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i].record != NULL && !all.v[i].is_routine &&
+		    str_eq(all.v[i].id, s->head.id))
+			return all.v[i].record;
+	return NULL;
 }
 
 static bool
@@ -301,45 +252,44 @@ is_missing_sibling(const struct search *s, const struct service *of)
 	return false;
 }
 
-/* The sites that have a running task, and the services of the cluster. */
+/* The sites that work, and the services of the cluster. */
 struct recovery {
-	struct name_list up, failing, partial;
-	struct strings records; /* that keep visitors from the partial ones */
-	const char *to_delete;	/* the first of these that needs a user */
-	size_t running, down;
+	struct name_list up;
+	const char *to_delete; /* the first DNS records that need a user */
+	size_t running, failing;
+	size_t unreached; /* sites that fail only because of their addresses */
 };
 
-/* A site is up if all services of its stack run, its routes do not fail, and
- * all its DNS records lead to a proxy. The outage may be empty. */
+/* A site is up if its verdict says so, and all services of its stack run. The
+ * outage may be empty. */
 static struct recovery
-find_recovery(const struct outage *o, struct problems all)
+find_recovery(const struct trace *t, const struct outage *o)
 {
-	const struct search *s = o->s;
+	const struct search *s = t->s;
 	struct recovery r = { 0 };
 
 	state_each (struct service, x, s->env->state, OBJECT_SERVICE) {
-		const struct problem *dead = dead_records(&all, x);
-		const char *site;
+		const struct site *site = sites_worst(t->sites, x);
 
 		if (x->stopped_at != 0 || service_is_of_drill(x) ||
 		    x->job != NULL)
 			continue;
-		r.down += is_down(s, x);
+		r.failing += is_down(s, x);
 		if (!runs(s, x) || !problem_may_name(s, x))
 			continue;
 		r.running++;
-		site = site_of(x, s->a);
-		if (site == NULL || is_missing_sibling(s, x) ||
+		if (site == NULL || site->health == SITE_IS_CLOSED ||
+		    is_missing_sibling(s, x) ||
 		    find_missing(o, x, true) != NULL)
 			continue;
-		r.to_delete = str_or(r.to_delete, record_to_delete(all, x));
-		if (has_failing_route(all, x)) {
-			name_list_add(&r.failing, s->a, site);
-			continue;
-		}
-		name_list_add(dead != NULL ? &r.partial : &r.up, s->a, site);
-		if (dead != NULL)
-			strings_add(&r.records, s->a, dead->record);
+		r.to_delete = str_or(r.to_delete, record_to_delete(t->all, x));
+		if (site->health == SITE_WORKS)
+			name_list_add(&r.up, s->a, site->name);
+		else if (site->health == SITE_IS_PARTIAL ||
+			 site->health == SITE_IS_UNREACHED)
+			r.unreached++;
+		else
+			r.failing++;
 	}
 	return r;
 }
@@ -347,37 +297,25 @@ find_recovery(const struct outage *o, struct problems all)
 static bool
 is_complete(const struct recovery *r)
 {
-	return r->running > 0 &&
-	       r->down + r->failing.count + r->partial.count == 0;
+	return r->running > 0 && r->failing + r->unreached == 0;
 }
 
-/* The state of the sites is the same for all incidents, so only the first
- * incident states it. */
 static void
-describe_recovery(const struct search *s, const struct recovery *r,
-		  struct problem *root, bool *is_stated)
+describe_recovery(struct trace *t, const struct recovery *r,
+		  struct problem *root)
 {
-	struct name_list partial = r->partial;
-
-	if (*is_stated)
+	if (t->has_others)
 		return;
-	*is_stated = true;
-	if (partial.count > 0)
-		partial = (struct name_list){
-			arena_printf(s->a, "%s (DNS record %s)",
-				     name_list_text(&partial, s->a),
-				     list_of(&r->records, s->a).text),
-			1
-		};
 	if (root->is_recovered && r->up.count == 0)
 		root->effect = "All services are running.";
-	add_effect(root, "Sites with errors", &r->failing, s->a);
-	add_effect(root, "Sites down for some visitors", &partial, s->a);
+	if (!t->has_down && (r->unreached > 0 || r->up.count > 0))
+		add_sites_down(t, root);
+	add_sites_failing(t, root);
 	if (root->is_recovered && r->up.count > NAME_LIST_MAX)
-		root->effect = arena_printf(s->a, "All %zu sites are up.",
+		root->effect = arena_printf(t->s->a, "All %zu sites are up.",
 					    r->up.count);
 	else
-		add_effect(root, "Sites up", &r->up, s->a);
+		add_effect(root, "Sites up", &r->up, t->s->a);
 }
 
 /* Adds the losses that are root itself, or follow from it. Returns whether
@@ -403,7 +341,7 @@ describe_losses(const struct search *s, struct problems all,
 			  : p->lost_ns > most_ns	 ? p->lost_ns
 							 : most_ns;
 	}
-	lost = list_of(&names, s->a);
+	lost = sites_list(&names, s->a);
 	duration_format(most_ns / NS_PER_S * NS_PER_S, span);
 	add_effect(root,
 		   most_ns > 0
@@ -416,18 +354,18 @@ describe_losses(const struct search *s, struct problems all,
 /* The failed host has returned, or was removed. Its losses are one entry,
  * although each stack has failed over at its own instant. */
 static void
-trace_failover(const struct search *s, struct problems all,
-	       struct problem *root, bool *is_stated)
+trace_failover(struct trace *t, struct problem *root)
 {
-	const struct recovery r =
-		find_recovery(&(struct outage){ .s = s }, all);
+	const struct search *s = t->s;
+	const struct problems all = t->all;
+	const struct recovery r = find_recovery(t, &(struct outage){ .s = s });
 
 	for (struct problem *p = root + 1; p < all.v + all.count; p++)
 		if (str_eq(p->kind, root->kind) && !problem_follows(p) &&
 		    str_eq(p->lost_on, root->lost_on))
 			p->cause_key = root->key;
 	root->is_recovered = is_complete(&r);
-	describe_recovery(s, &r, root, is_stated);
+	describe_recovery(t, &r, root);
 	(void)describe_losses(s, all, root); /* root is one */
 	root->next = arena_printf(
 		s->a,
@@ -463,30 +401,33 @@ follows(const struct outage *o, const struct problem *p)
 	    str_eq(p->kind, "update-stuck") || str_starts(p->kind, "job-"))
 		return (is_hit(o, s) && !mode_is_per_node(mode_of(&s->spec))) ||
 		       find_missing(o, s,
-				    is_down(o->s, s) && site_of(s, o->s->a) !=
-								NULL) != NULL;
+				    is_down(o->s, s) &&
+					    sites_worst(o->sites, s) != NULL) !=
+			       NULL;
 	return false;
 }
 
 static void
-trace_outage(const struct search *s, struct problems all, struct problem *root,
-	     bool *is_stated)
+trace_outage(struct trace *t, struct problem *root)
 {
-	struct outage o = { s, .n = state_get(s->env->state, OBJECT_NODE,
-					      root->id) };
+	const struct search *s = t->s;
+	const struct problems all = t->all;
+	struct outage o = { s, t->sites,
+			    .n = state_get(s->env->state, OBJECT_NODE,
+					   root->id) };
 	struct recovery r;
 	bool needs_only_dns;
 
 	find_hit(&o);
-	describe(&o, root);
+	describe(t, &o, root);
 	for (struct problem *p = all.v; p < all.v + all.count; p++)
 		if (p != root && !problem_follows(p) && follows(&o, p))
 			p->cause_key = root->key;
-	r = find_recovery(&o, all);
+	r = find_recovery(t, &o);
 	root->is_recovered = root->effect == NULL && is_complete(&r);
-	needs_only_dns = root->effect == NULL && r.to_delete != NULL &&
-			 r.down + r.failing.count == 0;
-	describe_recovery(s, &r, root, is_stated);
+	needs_only_dns =
+		root->effect == NULL && r.to_delete != NULL && r.failing == 0;
+	describe_recovery(t, &r, root);
 	if (needs_only_dns && root->next != NULL)
 		root->next = arena_printf(
 			s->a, "delete the DNS records of %s; then %s",
@@ -502,14 +443,16 @@ trace_outage(const struct search *s, struct problems all, struct problem *root,
 }
 
 static void
-trace_service(const struct search *s, const struct survey *v,
-	      struct problems all, struct problem *root)
+trace_service(struct trace *t, struct problem *root)
 {
-	if (!is_site_down(s, v,
-			  state_get(s->env->state, OBJECT_SERVICE, root->id)))
+	const struct service *service =
+		state_get(t->s->env->state, OBJECT_SERVICE, root->id);
+	const struct site *site = sites_worst(t->sites, service);
+
+	if (site == NULL || site->health != SITE_IS_DOWN)
 		return;
-	add_effect(root, "Sites down", &s->sites_down, s->a);
-	for (struct problem *p = all.v; p < all.v + all.count; p++)
+	add_sites_down(t, root);
+	for (struct problem *p = t->all.v; p < t->all.v + t->all.count; p++)
 		if (str_eq(p->id, root->id) && str_eq(p->kind, "route-failing"))
 			p->cause_key = root->key;
 }
@@ -541,7 +484,7 @@ trace_no_leader(const struct search *s, struct problem *root)
 		if (user != NULL && runs(s, user))
 			add_application(s, &names, o);
 	}
-	frozen = list_of(&names, s->a);
+	frozen = sites_list(&names, s->a);
 	add_effect(root, "Frozen until a leader or their standby returns",
 		   &frozen, s->a);
 }
@@ -556,15 +499,55 @@ trace_record(struct problems all, const struct problem *root)
 			p->cause_key = root->key;
 }
 
-/* The problems of hosts rank before those of services. */
-void
-problems_trace(struct search *s, struct problems all)
+/* Returns the cause of the first problem of a site with such health; or else
+ * the first problem of a host that serves visitors; or NULL. */
+static struct problem *
+find_cause(const struct trace *t, enum site_health least, enum site_health most)
 {
-	const struct survey v = standing_survey(s->env, s->a);
-	bool is_stated = false;
+	const struct problem *found = NULL, *of_host = NULL;
+	const struct state *state = t->s->env->state;
+
+	for (const struct problem *p = t->all.v;
+	     found == NULL && p < t->all.v + t->all.count; p++) {
+		const struct site *x = sites_worst(
+			t->sites, state_get(state, OBJECT_SERVICE, p->id));
+
+		if (p->is_event)
+			continue;
+		if (x != NULL && x->health >= least && x->health <= most)
+			found = p;
+		else if (of_host == NULL && proxy_task_on(state, p->id) != NULL)
+			of_host = p;
+	}
+	found = found ?: of_host;
+	for (size_t i = 0; found != NULL && i < t->all.count; i++)
+		if (str_eq(t->all.v[i].key, found->cause_key))
+			return &t->all.v[i];
+	return NULL;
+}
+
+/* Sites also fail while all hosts and tasks run. */
+static void
+trace_sites(struct trace *t)
+{
+	struct problem *p = find_cause(t, SITE_IS_UNREACHED, SITE_IS_DOWN);
+
+	if (p != NULL && !t->has_down)
+		add_sites_down(t, p);
+	p = find_cause(t, SITE_IS_PARTIAL, SITE_HAS_ERRORS);
+	if (p != NULL && !t->has_others)
+		add_sites_failing(t, p);
+}
+
+/* The problems of hosts rank before those of services. Without a leader, the
+ * tables may be stale. */
+void
+problems_trace(const struct search *s, struct problems all)
+{
+	struct trace t = { s, .all = all };
 
 	if (all.count > 0 && !s->env->leaderless)
-		s->sites_down = find_sites_down(s, &v);
+		t.sites = sites_find(s);
 	for (size_t i = 0; i < all.count; i++) {
 		struct problem *p = &all.v[i];
 
@@ -572,11 +555,11 @@ problems_trace(struct search *s, struct problems all)
 			trace_no_leader(s, p);
 		else if (str_eq(p->kind, PROBLEM_HOST_DOWN) ||
 			 str_eq(p->kind, "disk-failed"))
-			trace_outage(s, all, p, &is_stated);
+			trace_outage(&t, p);
 		else if ((str_eq(p->kind, PROBLEM_TOO_FEW_REPLICAS) ||
 			  problem_fails_requests(p)) &&
 			 !problem_follows(p))
-			trace_service(s, &v, all, p);
+			trace_service(&t, p);
 		else if (p->record != NULL && !problem_follows(p))
 			trace_record(all, p);
 	}
@@ -584,5 +567,7 @@ problems_trace(struct search *s, struct problems all)
 		if (p->lost_ns != 0 && !problem_follows(p) &&
 		    problem_may_name(
 			    s, state_get(s->env->state, OBJECT_VOLUME, p->id)))
-			trace_failover(s, all, p, &is_stated);
+			trace_failover(&t, p);
+	if (t.sites.count > 0)
+		trace_sites(&t);
 }

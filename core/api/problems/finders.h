@@ -13,7 +13,6 @@ struct search {
 	const struct control_env *env;
 	struct arena *a; /* for the texts */
 	struct homes_view *homes;
-	struct name_list sites_down; /* only while causes are traced */
 };
 
 /* Is called for each object of the type in its row. Returns
@@ -48,7 +47,7 @@ int64_t promise_time(const struct search *s, const void *report,
 		     uint64_t age_ms);
 
 /* causes.c: sets cause_key and effect. */
-void problems_trace(struct search *s, struct problems all);
+void problems_trace(const struct search *s, struct problems all);
 /* names.c */
 find_fn find_name_ambiguous;
 /* hosts.c */

@@ -244,7 +244,7 @@ struct problems
 problems_find(const struct control_env *env, struct arena *a)
 {
 	struct homes_view homes;
-	struct search s = { env, a, .homes = &homes };
+	const struct search s = { env, a, .homes = &homes };
 	struct finder all[KINDS_MAX];
 	const size_t count = all_finders(all);
 	owned(buf_fini) struct buf list = { 0 };

@@ -13,6 +13,7 @@
 #include "core/manager/controllers_impl.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/job.h"
+#include "core/manager/verdict/survey.h"
 #include "core/model/naming.h"
 #include "core/model/run.h"
 #include "core/model/status.h"
@@ -346,6 +347,25 @@ service_has_finished(const struct state *state, const struct service *s)
 	return has_succeeded && !serves_routes(s) && job_is_complete(state, s);
 }
 
+/* Returns whether visitors may still reach a task on a host that is down. */
+static bool
+answers_unseen(const struct control_env *env, const struct service *s)
+{
+	const struct survey v = { env->state, env->controllers,
+				  .now = env->now };
+	const struct task_span all =
+		state_tasks_of_service(v.state, s->head.id);
+
+	if (routes_of(s->spec.endpoint).count + s->endpoint.ports.count == 0)
+		return false;
+	for (size_t i = 0; i < all.count; i++)
+		if (task_is_wanted(all.v[i]) &&
+		    all.v[i]->status.state == TASK_RUNNING &&
+		    survey_may_answer(&v, all.v[i]))
+			return true;
+	return false;
+}
+
 struct service_status
 service_count_working(const struct control_env *env, const struct service *s)
 {
@@ -355,6 +375,8 @@ service_count_working(const struct control_env *env, const struct service *s)
 	struct service_status ret;
 
 	control_count_tasks(env->state, s, &ret);
+	if (ret.running_tasks == 0)
+		ret.running_tasks = answers_unseen(env, s);
 	/* A global service no longer counts the tasks that it has given up. */
 	ret.desired_tasks = max_u64(ret.desired_tasks, failing.count);
 	ret.running_tasks -=

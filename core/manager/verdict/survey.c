@@ -92,6 +92,16 @@ survey_of(const struct state *state, const struct controllers *m,
 	return v;
 }
 
+struct address_facts
+survey_address(const struct survey *v, const struct node_object *n,
+	       const char *address)
+{
+	feature_each (f, check_address)
+		if (v->m != NULL)
+			return (*f)->check_address(v->m, n, address);
+	return (struct address_facts){ 0 };
+}
+
 /* ---- tasks --------------------------------------------------------------- */
 
 static void
@@ -112,6 +122,8 @@ add_task(const struct survey *v, const struct task *t, uint64_t port,
 				&blind, v->a,
 				str_or(p->node->description.hostname, "?"));
 	}
+	if (blind.count == v->serving.count && state_task_is_lost(v->state, t))
+		return;
 	if (blind.count > 0 && blind.count == v->serving.count) {
 		to->all_hang = hangs && (to->closed == 0 || to->all_hang);
 		to->closed++;
@@ -123,6 +135,16 @@ add_task(const struct survey *v, const struct task *t, uint64_t port,
 		to->blind = blind;
 		to->hangs = hangs;
 	}
+}
+
+bool
+survey_may_answer(const struct survey *v, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(v->state, OBJECT_NODE, str_or(t->node_id, ""));
+
+	return !state_task_is_lost(v->state, t) ||
+	       (n != NULL && survey_address(v, n, "").is_open);
 }
 
 struct reach
@@ -142,7 +164,7 @@ survey_reach(const struct survey *v, const struct service *s, uint64_t port)
 					: routes_find_port(own, port);
 
 		if (task_is_wanted(t) && task_node_runs_it(t) &&
-		    !state_task_is_lost(v->state, t) && nth >= 0)
+		    survey_may_answer(v, t) && nth >= 0)
 			add_task(v, t, own.v[nth].port, &ret);
 	}
 	return ret;

@@ -4,10 +4,9 @@
 #define CORE_MANAGER_VERDICT_SURVEY_H
 
 #include "core/base/name_list.h"
+#include "core/manager/feature.h"
 #include "core/model/proxy/proxy.h"
 #include "core/state/state.h"
-
-struct controllers;
 
 struct serving {
 	const struct node_object *node;
@@ -38,6 +37,16 @@ const struct proxy_news *proxy_news_of(const struct controllers *m,
  * that task; or NULL. */
 const char *survey_failure(const struct survey *v, const struct node_object *n,
 			   const struct task **ret_task);
+
+/* Returns what the hosts' checks know of the way to an address of n. With "",
+ * it has only the facts about the host. */
+struct address_facts survey_address(const struct survey *v,
+				    const struct node_object *n,
+				    const char *address);
+
+/* Returns false if the task's host is gone. The proxies keep using a task whose
+ * host has lost only its daemon, or only the link to the managers. */
+bool survey_may_answer(const struct survey *v, const struct task *t);
 
 /* The running tasks of a service, at one port. */
 struct reach {

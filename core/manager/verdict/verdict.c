@@ -23,7 +23,7 @@ route_verdict(const struct survey *v, const struct service *s,
 {
 	struct route_verdict ret = {
 		.application = application_verdict(v, s, r),
-		.addresses = address_verdicts(v, r),
+		.addresses = address_verdicts(v, s, r),
 	};
 
 	ret.state = judge_addresses(ret.addresses, &ret.why);

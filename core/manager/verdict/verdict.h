@@ -43,11 +43,27 @@ struct application_verdict {
 	struct route_traffic traffic;
 };
 
-/* Whether a host passes visitors on, to whatever application. */
+/* From the best to the worst. */
+enum address_state {
+	ADDRESS_SERVES = 1, /* another host gets an answer there */
+	ADDRESS_ASSUMED,    /* its proxy runs, and no host can test the way */
+	ADDRESS_UNDECIDED,  /* a test is under way, or visitors contradict it */
+	ADDRESS_DOUBTED,    /* visitors fail, maybe at all other hosts too */
+	ADDRESS_UNREACHABLE, /* it fails, while other hosts' addresses work */
+	ADDRESS_OUTDATED,    /* the host is down, but its proxy still runs */
+	ADDRESS_STARTING,    /* its proxy is not serving yet */
+	ADDRESS_DEAD,	     /* no proxy runs there */
+};
+
+/* Whether a host passes visitors on. */
 struct address_verdict {
-	const struct node_object *node;
+	const struct node_object *node; /* NULL: no node has the address */
+	const char *address;		/* NULL: DNS does not list the host */
+	enum address_state state;
 	bool serves;
-	const char *why; /* NULL if it serves */
+	bool has_answered; /* another host, on any port */
+	/* Both are NULL if it serves. fault can follow the host's name. */
+	const char *fault, *why;
 };
 struct address_verdicts {
 	struct address_verdict *v;
@@ -80,8 +96,19 @@ const char *sample_text(const struct route_sample *x, struct arena *a);
 struct application_verdict application_verdict(const struct survey *v,
 					       const struct service *s,
 					       const struct route_spec *r);
-/* r may be NULL, for what holds for all routes. */
+/* Returns record_verdicts(), or else one verdict for each running proxy. */
 struct address_verdicts address_verdicts(const struct survey *v,
+					 const struct service *s,
 					 const struct route_spec *r);
+/* Returns one for each DNS record of the route's name that points to a host.
+ * There are none behind a CDN, a load balancer or a floating address. */
+struct address_verdicts record_verdicts(const struct survey *v,
+					const struct service *s,
+					const struct route_spec *r);
+/* The same for all routes together, and for an address that DNS need not list
+ * yet. It has no "why". Needs only the first four members of v. */
+struct address_verdict address_verdict(const struct survey *v,
+				       const struct node_object *n,
+				       const char *address);
 
 #endif

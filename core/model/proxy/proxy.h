@@ -21,6 +21,7 @@
 #define PROXY_MASTER "master" /* the socket of HAProxy's master, in there */
 /* the host name in the node's own requests */
 #define PROXY_CHECK_HOST "swarm.invalid"
+#define PROXY_HEALTH_PATH "/.well-known/swarm/health"
 #define PROXY_GIVES "sockets" /* the socket that hands over its listeners */
 #define PROXY_TAKES "former"  /* the one from which a successor takes them */
 #define PROXY_HTTP_PORT 80

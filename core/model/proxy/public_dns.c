@@ -40,7 +40,8 @@ LOCAL_TYPE(dns_host, "DNSHost",
 	TIME(since, "Since", 4, 0),
 	BOOL(has_records, "HasRecords", 5, 0),
 	TIME(withdrawn_at, "WithdrawnAt", 6, 0),
-	U64(ttl_s, "TTL", 7, 0));
+	U64(ttl_s, "TTL", 7, 0),
+	BOOL(has_answered, "HasAnswered", 8, OMIT));
 #undef THIS
 
 #define THIS struct dns_created

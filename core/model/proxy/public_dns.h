@@ -52,6 +52,7 @@ struct dns_host {
 	bool has_records;     /* among those that the cluster keeps */
 	int64_t withdrawn_at; /* when it last lost them all; or 0 */
 	uint64_t ttl_s;	      /* the longest of those records */
+	bool has_answered;    /* another host has reached this address */
 };
 struct dns_hosts { /* sorted by address */
 	struct dns_host *v;

@@ -9,6 +9,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/runs/zones.h"
+#include "core/protocol/address_probe.h"
 #include "core/protocol/dns_lookup.h"
 #include "core/protocol/errand.h"
 #include "core/protocol/user_keys.h"
@@ -36,6 +37,7 @@ static const struct row {
 	const struct call_kind *kind;
 	call_fn *run;
 } rows[] = {
+	{ &address_probe_call, address_probe_run },
 	{ &delivery_call, deliver_run },
 	{ &dns_lookup_call, dns_lookup_run },
 	{ &errand_call, errand_run },

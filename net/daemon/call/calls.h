@@ -33,7 +33,7 @@ struct call_run {
 };
 typedef int call_fn(const struct call_run *x, struct err *e);
 call_fn deliver_run, errand_run, external_ca_run, scratch_run, layers_run,
-	user_keys_run, dns_lookup_run;
+	user_keys_run, dns_lookup_run, address_probe_run;
 
 /* Carries out a TRUST_SIGN for an external CA, by a call. */
 extern const struct call_kind external_ca_call;

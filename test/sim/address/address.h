@@ -11,6 +11,7 @@
 #define TEST_SIM_ADDRESS_ADDRESS_H
 
 #include "core/floating/link.h"
+#include "core/model/proxy/public_dns.h"
 #include "test/sim/models.h"
 
 /* The address with the index i is named "ipI", and is 10.0.0.20I. */
@@ -29,6 +30,15 @@ struct segment {
 	const struct host *gets[ADDRESSES]; /* the clients' packets */
 	bool has_router, has_stranger, hook_fails, was_split;
 };
+
+/* reach.c, for public_dns.c */
+void reach_init(struct world *w);
+void reach_disturb(struct world *w);
+void reach_heal(struct world *w);
+void reach_note_leader(struct world *w, const struct state *s);
+void reach_check_removal(struct world *w, const struct state *s,
+			 const struct dns_host *x);
+void reach_trial(struct world *w, const struct strings *records);
 
 /* segment.c */
 void segment_init(struct world *w);

@@ -15,9 +15,10 @@
 #include "core/manager/system/system.h"
 #include "core/model/proxy/proxy.h"
 #include "core/protocol/dns_lookup.h"
+#include "core/proxy/table.h"
 #include "core/public_dns/hosts.h"
 #include "core/public_dns/updates.h"
-#include "test/sim/models.h"
+#include "test/sim/address/address.h"
 
 #define SHOP "shop.example.com"
 #define BLOG "blog.example.com"
@@ -126,6 +127,9 @@ check_removal(struct host *h, const struct task *t, const char *remove)
 		      llabs(t->head.created_at - x->since) < HOST_REMOVE_NS)))
 			world_fail(h->w, "dns: %s loses its record too early",
 				   x->address);
+		if (is_among(remove, x->address, h->w) &&
+		    x->state == DNS_HOST_FAILING)
+			reach_check_removal(h->w, s, x);
 	}
 }
 
@@ -205,6 +209,7 @@ static void
 heal(struct world *w)
 {
 	w->dns_zone->api_fails = w->dns_zone->servers_fail = false;
+	reach_heal(w);
 }
 
 static const char *
@@ -223,6 +228,8 @@ rest(struct world *w)
 	for (int i = 0; i < w->host_count; i++) {
 		const struct host *h = &w->hosts[i];
 
+		if (h->proxy != NULL && h->proxy->order.is_outdated)
+			return "health: a proxy still fails its check";
 		serving += h->proxy != NULL;
 		listed += h->proxy != NULL &&
 			  strings_has(records, public_dns_address(h));
@@ -241,10 +248,17 @@ static void
 init(struct world *w)
 {
 	w->dns_zone = arena_alloc(&w->arena, sizeof(*w->dns_zone));
+	reach_init(w);
+}
+
+static void
+trial(struct world *w)
+{
+	reach_trial(w, &w->dns_zone->shop);
 }
 
 static void (*const commands[])(struct world *w) = {
-	set_up, set_up, set_up, exclude_host, disturb, NULL,
+	set_up, set_up, set_up, exclude_host, disturb, reach_disturb, NULL,
 };
 
 const struct model public_dns_model = {
@@ -255,4 +269,5 @@ const struct model public_dns_model = {
 	.note_task = note_task,
 	.heal = heal,
 	.rest = rest,
+	.trial = trial,
 };

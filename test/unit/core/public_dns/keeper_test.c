@@ -62,21 +62,6 @@ change_zone(const char *add, const char *remove, const char *keep)
 }
 
 static void
-put_status(const struct task *t, struct task_status s)
-{
-	struct tx tx = { .wall_ns = cluster.now.wall_ns };
-
-	s.timestamp = cluster.now.wall_ns;
-	controllers_task_status(cluster.controllers, cluster.now, t->node_id,
-				t->head.id, &s, &tx);
-	if (tx.count > 0)
-		ct_apply(&cluster, &tx);
-	else
-		tx_fini(&tx);
-	ct_settle(&cluster);
-}
-
-static void
 run_lexicon(void)
 {
 	const struct task *t = state_get(cluster.state, OBJECT_TASK,
@@ -101,27 +86,10 @@ run_lexicon(void)
 }
 
 static void
-run_proxy(const char *node_id)
-{
-	const struct task *t = proxy_task_on(cluster.state, node_id);
-	struct proxy_status serves = { .serves = true };
-
-	if (t == NULL || task_state_ended(t->status.state))
-		return;
-	if (!task_is_wanted(t))
-		put_status(t, (struct task_status){ .state = TASK_SHUTDOWN });
-	else if (t->status.proxy == NULL)
-		put_status(t, (struct task_status){ .state = TASK_RUNNING,
-						    .proxy = &serves });
-}
-
-static void
 live_s(unsigned seconds)
 {
 	for (unsigned i = 0; i < seconds; i++) {
-		run_proxy("node1");
-		run_proxy("node2");
-		run_proxy("node3");
+		run_proxies();
 		run_lexicon();
 		pass_s(1);
 	}

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/codec/strings.h"
+#include "core/manager/controllers_impl.h"
 #include "core/protocol/dns_lookup.h"
 #include "core/proxy/proxy.h"
 #include "core/public_dns/public_dns.h"
@@ -112,6 +113,44 @@ add_site(const char *service, const char *host)
 	ct_service_put(&cluster, s);
 }
 
+static void
+put_status(const struct task *t, struct task_status s)
+{
+	struct tx tx = { .wall_ns = cluster.now.wall_ns };
+
+	s.timestamp = cluster.now.wall_ns;
+	controllers_task_status(cluster.controllers, cluster.now, t->node_id,
+				t->head.id, &s, &tx);
+	if (tx.count > 0)
+		ct_apply(&cluster, &tx);
+	else
+		tx_fini(&tx);
+	ct_settle(&cluster);
+}
+
+static void
+run_proxy(const char *node_id)
+{
+	const struct task *t = proxy_task_on(cluster.state, node_id);
+	struct proxy_status serves = { .serves = true };
+
+	if (t == NULL || task_state_ended(t->status.state))
+		return;
+	if (!task_is_wanted(t))
+		put_status(t, (struct task_status){ .state = TASK_SHUTDOWN });
+	else if (t->status.proxy == NULL)
+		put_status(t, (struct task_status){ .state = TASK_RUNNING,
+						    .proxy = &serves });
+}
+
+static void
+run_proxies(void)
+{
+	run_proxy("node1");
+	run_proxy("node2");
+	run_proxy("node3");
+}
+
 /* The hosts advertise private addresses. */
 static void
 begin(const char *first_records)
@@ -133,6 +172,7 @@ begin(const char *first_records)
 		       arena_printf(&arena, "10.0.0.%d,203.0.113.%d", i, i));
 	}
 	add_site("web", SITE);
+	run_proxies();
 	pass_s(3);
 }
 
