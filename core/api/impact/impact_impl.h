@@ -32,8 +32,8 @@ impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 	impact_of_originals, impact_of_renaming, impact_of_discard,
 	impact_of_lost_writers, impact_of_node_removal, impact_on_protection;
 impact_fn impact_of_separation, impact_of_older_copy;
-impact_fn impact_of_takeover, impact_of_other_copy;
 impact_fn impact_on_records, impact_of_labels, impact_of_second_copy;
+impact_fn impact_of_takeover, impact_of_other_copy, impact_of_restore_elsewhere;
 impact_fn impact_of_anonymous_mounts, impact_of_rescheduling;
 impact_fn impact_on_anonymous_data, impact_of_drain_on_anonymous_data;
 impact_fn impact_on_layers, impact_of_drain_on_layers;

@@ -1,24 +1,20 @@
-/* writers.c - a promotion gives a volume two writers if the host that had it
- * still runs its tasks. */
+/* writers.c - a volume gets two writers if another copy replaces it, or its
+ * services give it up, while its host still runs their tasks. */
 #include "core/api/impact/impact_impl.h"
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
-#include "core/model/naming.h"
-#include "core/model/stack/behavior.h"
+#include "core/model/backup_job.h"
 
-/* The impact has the name that the user gave, so one flag accepts it for the
+/* name is the one that the user gave, so one flag accepts the impact for the
  * whole group. standby is NULL unless a standby replaces o. */
 static void
-add_if_unfenced(struct assessment *w, const struct volume_object *o,
+add_if_unfenced(struct assessment *w, const char *name,
+		const struct volume_object *o,
 		const struct node_object *standby)
 {
-	const char *name = str_or(w->c->r->params.name, o->name);
-
 	if (!takeover_may_leave_writer(&w->v, o, standby))
 		return;
-	/* A volume inherits the level, and keeps it after a removal. */
-	w->is_binding |= behavior_has(&o->labels, BEHAVIOR_REFUSES_RISKS);
-	impact_add(w, IMPACT_REFUSED, name,
+	impact_add(w, IMPACT_REFUSED, str_or(name, o->name),
 		   "%s is down, so its tasks cannot be stopped: unless it is "
 		   "powered off, they may still accept writes to %s, and those "
 		   "writes will be lost",
@@ -34,18 +30,53 @@ impact_of_takeover(struct assessment *w, const void *before, const void *after)
 		return;
 	for (uint32_t i = 0; i < m->items.count; i++)
 		add_if_unfenced(
-			w, homes_get(&w->v, OBJECT_VOLUME, m->items.v[i].id),
+			w, w->c->r->params.name,
+			homes_get(&w->v, OBJECT_VOLUME, m->items.v[i].id),
 			homes_node(&w->v, m->to));
 }
 
-/* A previous primary copy or a volume of the same name takes over. */
+/* A previous primary copy, a volume of the same name or an empty one takes
+ * over. */
 void
 impact_of_other_copy(struct assessment *w, const void *before,
 		     const void *after)
 {
 	const struct volume_object *from = before, *to = after;
+	const enum op op = w->c->r->op;
 
-	if (w->c->r->op == OP_VOLUME_PROMOTE && from != NULL && to != NULL &&
-	    !str_empty(from->node_id) && !str_eq(from->node_id, to->node_id))
-		add_if_unfenced(w, from, NULL);
+	if ((op == OP_VOLUME_PROMOTE || op == OP_VOLUME_UNDELETE ||
+	     op == OP_VOLUME_ABANDON) &&
+	    from != NULL && to != NULL && !str_empty(from->node_id) &&
+	    !str_eq(from->node_id, to->node_id))
+		add_if_unfenced(w, w->c->r->params.name, from, NULL);
+}
+
+/* Returns the volume that the user has named in a restore of several. */
+static const char *
+restored_name(const struct assessment *w)
+{
+	const struct tx *tx = &w->c->ret->tx;
+
+	for (size_t i = 0; i < tx->count; i++) {
+		const struct backup_job *j = tx->ops[i].object;
+
+		if (j != NULL && tx->ops[i].type == OBJECT_BACKUP_JOB &&
+		    !j->follows)
+			return j->as;
+	}
+	return NULL;
+}
+
+void
+impact_of_restore_elsewhere(struct assessment *w, const void *before,
+			    const void *after)
+{
+	const struct backup_job *j = after;
+	const struct volume_object *o =
+		before == NULL && j->verb == BACKUP_RESTORE
+			? homes_get(&w->v, OBJECT_VOLUME, j->of.volume_id)
+			: NULL;
+
+	if (o != NULL && !str_eq(o->node_id, j->node_id))
+		add_if_unfenced(w, restored_name(w), o, NULL);
 }

@@ -10,19 +10,34 @@
 #include "core/manager/homes/former.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
+#include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 
 /* How long it is a problem if no copy is left to decide on. */
 #define EMPTIED_NS (24 * 3600 * NS_PER_S)
 
+/* The flag that accepts a second writer comes with its condition. */
+static const char *
+replacing(const struct search *s, const struct volume_object *o,
+	  const char *command)
+{
+	if (!takeover_may_leave_writer(s->homes, o, NULL))
+		return arena_printf(s->a, ": %s", command);
+	return arena_printf(s->a, ", power off %s and run: %s --accept data:%s",
+			    o->hostname, command,
+			    shell_word_show(s->a, o->name));
+}
+
 static const char *
 abandoning(const struct search *s, const struct volume_object *o)
 {
-	return arena_printf(
-		s->a,
-		"to continue without the data: swarm volume abandon %s --on %s",
-		shell_word_show(s->a, o->name), o->hostname);
+	const char *command =
+		arena_printf(s->a, "swarm volume abandon %s --on %s",
+			     shell_word_show(s->a, o->name), o->hostname);
+
+	return arena_printf(s->a, "to continue without the data%s",
+			    replacing(s, o, command));
 }
 
 const char *
@@ -32,6 +47,7 @@ problem_restoring(const struct search *s, const struct volume_object *o)
 	const char *stack = claims_stack(s->homes, o);
 	const struct volumes all = homes_all(s->homes);
 	bool has_partner = false;
+	const char *command;
 
 	for (uint32_t i = 0; i < all.count && !has_partner; i++) {
 		const struct backup_series *x =
@@ -44,14 +60,14 @@ problem_restoring(const struct search *s, const struct volume_object *o)
 			 (stack != NULL &&
 			  str_eq(stack, claims_stack(s->homes, all.v[i]))));
 	}
-	return arena_printf(s->a,
-			    "to restore its latest backup%s: swarm volume "
-			    "restore %s --on %s%s",
+	command = arena_printf(s->a, "swarm volume restore %s --on %s%s",
+			       shell_word_show(s->a, o->name), o->hostname,
+			       has_partner ? " --together" : "");
+	return arena_printf(s->a, "to restore its latest backup%s%s",
 			    has_partner ? ", together with the volumes that "
 					  "were backed up with it"
 					: "",
-			    shell_word_show(s->a, o->name), o->hostname,
-			    has_partner ? " --together" : "");
+			    replacing(s, o, command));
 }
 
 /* Returns how to get o back from elsewhere, with "; " after it; or "". */
@@ -88,10 +104,11 @@ copies_advice(const struct search *s, const struct volume_object *o)
 	duration_format(
 		(s->env->now.wall_ns - c->left_at) / NS_PER_S * NS_PER_S, age);
 	copy = arena_printf(s->a,
-			    "to use the copy on %s, as it was %s ago: swarm "
-			    "volume promote %s --on %s --epoch %llu; ",
-			    host, age, shell_word_show(s->a, o->name), host,
+			    "swarm volume promote %s --on %s --epoch %llu",
+			    shell_word_show(s->a, o->name), host,
 			    (unsigned long long)c->epoch);
+	copy = arena_printf(s->a, "to use the copy on %s, as it was %s ago%s; ",
+			    host, age, replacing(s, o, copy));
 	return x != NULL && x->good_at > c->left_at
 		       ? arena_printf(s->a, "%s%s", backup, copy)
 		       : arena_printf(s->a, "%s%s", copy, backup);

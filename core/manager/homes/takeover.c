@@ -177,6 +177,21 @@ may_have_writer(struct homes_view *v, const struct volume_object *o)
 	return false;
 }
 
+/* By resuming a restored cluster, its user has declared the hosts lost that
+ * have not joined it. The restore created its first node. */
+static bool
+was_lost_with_cluster(const struct state *state, const struct node_object *home)
+{
+	const struct cluster *c = state_cluster(state);
+
+	if (c == NULL || c->incarnation == 0 || c->held_since != 0)
+		return false;
+	state_each (struct node_object, n, state, OBJECT_NODE)
+		if (lineage_id_of(n->head.id) == c->incarnation)
+			return home->down_since <= n->head.created_at;
+	return false;
+}
+
 /* The leader stops the tasks of a node that it can reach, and a node that has
  * left has stopped its own. An armed standby waits for the end of its lease. */
 bool
@@ -186,6 +201,7 @@ takeover_may_leave_writer(struct homes_view *v, const struct volume_object *o,
 	const struct node_object *home = homes_node(v, o->node_id);
 
 	return home != NULL && node_grace_is_silent(home) &&
+	       !was_lost_with_cluster(v->state, home) &&
 	       (standby == NULL ||
 		!standbys_look(v, &(struct volumes){ &o, 1 }, standby)
 			 .is_armed) &&

@@ -180,8 +180,9 @@ start_job(struct world *w, struct backup_request r)
 	owned(buf_fini) struct buf body = { 0 };
 
 	model_json_write(&backup_request_type, &r, &body);
-	send(w,
-	     (struct question){ OP_BACKUP_JOB_NEW, .body = buf_cstr(&body) });
+	send(w, (struct question){ OP_BACKUP_JOB_NEW,
+				   .query = { { "accept", "data" } },
+				   .query_count = 1, .body = buf_cstr(&body) });
 }
 
 static struct backup_request

@@ -149,7 +149,7 @@ send_about(struct command *c, enum op op, const char *name, const char *on)
 
 	t->abandons += op == OP_VOLUME_ABANDON;
 	t->promotes += op == OP_VOLUME_PROMOTE;
-	if (op == OP_VOLUME_PROMOTE)
+	if (op == OP_VOLUME_PROMOTE || op == OP_VOLUME_ABANDON)
 		add(c, "accept", arena_printf(&c->arena, "data:%s", name));
 	add(c, "name", name);
 	add(c, "on", str_or(on, ""));

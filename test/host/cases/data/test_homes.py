@@ -37,7 +37,8 @@ def test_a_task_waits_for_its_data_until_a_user_gives_it_up():
         check(json.loads(m.swarm("volume", "inspect", "db"))[0]["Status"]
               ["State"] == "away", "inspect answers without the host")
 
-        m.swarm(*abandon.split()[1:])
+        check_in("--accept data:db", m.swarm(*abandon.split()[1:], ok=False))
+        m.swarm(*abandon.split()[1:], "--accept", "data:db")
         second = home(c, "db")
         log(second, "db", "start")
         check(not os.path.exists(path(second, "db", "rows")), "it is empty")

@@ -549,7 +549,8 @@ def test_a_standby_that_is_older_than_the_backup_waits_for_a_user():
         m.swarm("volume", "backup", "db")
         worker.power_off()
         says(m, "the backup of db is newer", "problems")
-        m.swarm("volume", "restore", "db")
+        check_in("--accept data:db", m.swarm("volume", "restore", "db", ok=False))
+        m.swarm("volume", "restore", "db", "--accept", "data:db")
         check(os.path.exists(path(m, "db", "newer")), "the backup is not back")
 
 

@@ -38,7 +38,7 @@ def test_a_volume_keeps_the_labels_that_it_was_created_with():
         standby(c, "db")
         other.power_off()
         wait_for("the home is down", lambda: "Down" in m.swarm("node", "ls"))
-        m.swarm("volume", "promote", "db")
+        m.swarm("volume", "promote", "db", "--accept", "data:db")
         is_protected(m, m)
         m.swarm("backup", "create")
         settle(m)

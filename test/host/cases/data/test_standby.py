@@ -126,7 +126,8 @@ def test_a_drain_sends_the_difference_and_a_lost_host_is_replaced():
         check_in("its standby", m.swarm("node", "rm", two.name, ok=False))
         check_in("is missing the last", m.swarm("volume", "promote", "--dry-run", "db"))
         check_in("away", m.swarm("volume", "ls"))
-        check_in("is missing the last", m.swarm("volume", "promote", "db"))
+        check_in("--accept data:db", m.swarm("volume", "promote", "db", ok=False))
+        check_in("is missing the last", m.swarm("volume", "promote", "db", "--accept", "data:db"))
         log(one, "db", "start stop start start")
         two.boot()
         check(standby(c, "db", time.time()) is two, "a new standby")
@@ -207,7 +208,7 @@ def test_an_old_standby_waits_for_a_user():
         one.power_off()
         wait_for("it is refused", lambda: "more than swarm.max-loss" in m.swarm(
             "problems", ok=None), 60)
-        m.swarm("volume", "promote", "db")
+        m.swarm("volume", "promote", "db", "--accept", "data:db")
         check(home(c, "db") is two, "by a user's word")
         check(os.listdir(path(two, "db")) == ["n"], "no half of a round")
 
@@ -286,7 +287,7 @@ def test_a_lost_disk_fails_over_and_abandon_keeps_the_standby():
         standby(c, "kept", time.time())
         one.power_off()
         says(m, "away", "volume", "ls")
-        m.swarm("volume", "abandon", "kept")
+        m.swarm("volume", "abandon", "kept", "--accept", "data:kept")
         log(two, "kept", "start")
         says(m, f"kept {two.name} former", "volume", "ls", "--all", "--format",
              "{{.Name}} {{.Node}} {{.State}}")
@@ -440,7 +441,7 @@ def test_a_run_whose_host_comes_back_after_a_takeover_gets_no_empty_volume():
             says(m, "Assigned", "stack", "ps", "shop")
             w.power_off()
             says(m, "away", "volume", "ls")
-            m.swarm("volume", "promote", "db")
+            m.swarm("volume", "promote", "db", "--accept", "data:db")
             w.boot()
             wait_for("the command ends", command.has_ended)
             check_in("run it again", command.text())

@@ -644,6 +644,44 @@ T(a_promotion_is_refused_while_the_old_primary_may_run)
 	OK(!str_eq(home_of(&s)->id, old));
 }
 
+#define WITH_STANDBY                                                           \
+	"{\"Type\":\"volume\",\"Source\":\"rows\",\"Target\":\"/data\","       \
+	"\"VolumeOptions\":{\"Labels\":{" PROTECTED "}}}"
+
+T(no_command_gives_an_unprotected_service_two_writers)
+{
+	static const struct {
+		const char *line, *body;
+	} rows[] = {
+		{ PROMOTE, NULL },
+		{ "POST /swarm/volumes/abandon?name=rows", NULL },
+		{ "POST /backups/jobs?detached=false",
+		  "{\"Verb\":\"restore\",\"Volume\":\"rows\"}" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		owned(shop_close) struct shop s;
+		const char *old;
+
+		T_ROW(rows[i].line);
+		shop_open(&s);
+		shop_do(&s, DEPLOY,
+			blog_with(&s, LEVEL("false"), WITH_STANDBY, 1));
+		shop_do(&s, "POST /backups/jobs", SAVE_OF("rows"));
+		old = home_of(&s)->id;
+		lose_home(&s);
+		EQ(shop_ask(&s, rows[i].line, rows[i].body), 409);
+		SAYS(&s, "--accept data:rows");
+		shop_do(&s,
+			arena_printf(&s.arena, "%s&accept=data:rows",
+				     rows[i].line),
+			rows[i].body);
+		state_each (struct volume_object, o, s.c.state, OBJECT_VOLUME)
+			OK(!str_eq(o->name, "rows") ||
+			   !str_eq(o->node_id, old));
+	}
+}
+
 T(a_stop_or_removal_that_the_primary_has_missed_is_no_fence)
 {
 	static const char *const lines[] = { "POST /stacks/blog/stop",
