@@ -45,7 +45,8 @@ backups_are_declined(const struct volume_object *o)
 }
 
 /* A schedule alone is not a backup, so the first backup must also have been
- * made. */
+ * made. A target brings a default schedule, so only the cluster's setting can
+ * leave a volume without one by mistake. */
 static bool
 is_missing_backups(const struct audit *au, struct unmet_item *ret)
 {
@@ -59,15 +60,20 @@ is_missing_backups(const struct audit *au, struct unmet_item *ret)
 
 		if (backups_are_declined(o))
 			continue;
-		if (series_volume_policy(au->homes, o).schedule == NULL)
-			checklist_add(au, &unscheduled, o->name);
-		else if (!series_protects(au->homes, x) &&
-			 (x == NULL || !checklist_has_problem(au, &x->head)))
+		if (series_volume_policy(au->homes, o).schedule == NULL) {
+			if (backup_has_label(state_cluster(au->env->state), o))
+				checklist_add(au, &unscheduled, o->name);
+		} else if (!series_protects(au->homes, x) &&
+			   (x == NULL ||
+			    !checklist_has_problem(au, &x->head))) {
 			checklist_add(au, &unsaved, o->name);
+		}
 	}
 	if (unscheduled.count > 0) {
 		ret->text = arena_printf(
-			au->a, "%s no backup schedule",
+			au->a,
+			"%s no backup schedule, because the cluster's setting "
+			"is off",
 			checklist_subject(au, "volume", &unscheduled));
 		ret->remedy = "swarm update --backup-volumes @daily";
 		return true;

@@ -110,6 +110,16 @@ set_target(struct cluster_test *c, struct backup_target t)
 }
 
 static void
+turn_backups_off(struct cluster_test *c)
+{
+	struct cluster *to = object_clone(state_cluster(c->state));
+
+	to->spec.labels = kvs_with(&to->spec.labels, object_arena(to),
+				   LABEL_BACKUP, "off");
+	ct_put(c, to, TX_ANY);
+}
+
+static void
 add_public_node(struct cluster_test *c)
 {
 	struct node_object *n = ct_node_new("node2");
@@ -174,6 +184,7 @@ T(the_guide_has_the_same_items_in_the_same_order)
 	ct_work(&c);
 	add_public_node(&c);
 	add_record_of_host(&c);
+	turn_backups_off(&c);
 	EQ(unmet_items_of(&c).count, names.count);
 	for (uint32_t i = 0; i < names.count; i++)
 		SAYS(&c, names.v[i], "swarm ");
@@ -336,6 +347,8 @@ T(a_volume_needs_a_schedule_and_a_backup)
 	struct cluster_test c;
 
 	run_shop(&c, NULL, NULL);
+	EQ_STR(said(&c, "backups"), NONE); /* a target is all that it needs */
+	turn_backups_off(&c);
 	SAYS(&c, "backups", "the volume rows has no backup schedule");
 	end(&c);
 
@@ -404,6 +417,8 @@ T(a_label_decides_an_item)
 
 		T_ROW(rows[i].key);
 		run_shop(&c, rows[i].key, rows[i].value);
+		set_target(&c, (struct backup_target){ .repository = "b2:x" });
+		ct_settle(&c);
 		EQ_STR(said(&c, rows[i].item), NONE);
 		end(&c);
 	}
