@@ -10,6 +10,7 @@
 #include "core/model/image/load.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack_entry.h"
 #include "core/state/tags.h"
 
@@ -136,7 +137,8 @@ startup_has_exited(const struct task *t)
 }
 
 /* A worker never listens. So a task that counts as running is only expected to
- * listen if another task of its service has. */
+ * listen if another task of its service has. Nodes do not watch the tasks of
+ * every mode. */
 bool
 startup_is_silent(const struct state *state, const struct task *t)
 {
@@ -146,6 +148,8 @@ startup_is_silent(const struct state *state, const struct task *t)
 		return false;
 	if (t->status.state != TASK_RUNNING)
 		return t->status.state == TASK_STARTING;
+	if (!behavior_has(&t->service_labels, BEHAVIOR_VERIFIES_ROUTES))
+		return false;
 	all = state_tasks_of_service(state, t->service_id);
 	for (size_t i = 0; i < all.count; i++)
 		if (all.v[i]->status.listened_at != 0)
