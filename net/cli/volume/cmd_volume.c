@@ -86,16 +86,17 @@ cmd_volume_inspect(struct cli *cli, const struct parsed *p)
 /* ---- create -------------------------------------------------------------- */
 
 /* The answer for an existing volume is the same as for a new one. */
-static void
-warn_of_options(struct cli *cli, const json_t *volume, const json_t *wanted)
+static bool
+check_options(struct cli *cli, const json_t *volume, const json_t *wanted)
 {
 	if (json_object_size(wanted) == 0 ||
 	    json_equal(tree_get(volume, "Options"), wanted))
-		return;
-	fprintf(cli->err,
-		"WARNING: volume %s already exists with different options, "
-		"which were not changed\n",
-		cli_clean(&cli->arena, tree_str(volume, "Name")));
+		return true;
+	(void)cli_fail(cli,
+		       "volume %s already exists with different options, which "
+		       "cannot be changed: choose another name",
+		       tree_str(volume, "Name"));
+	return false;
 }
 
 /* Returns false if the volume did not get a label that is one of our settings.
@@ -163,7 +164,7 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 					.timeout_ns = ADOPTION_NS } };
 	struct buf answer = { 0 };
 	struct err e = { 0 };
-	bool has_labels = false;
+	bool is_as_wanted = false;
 	int rc;
 
 	if (p->args.count > 0)
@@ -175,8 +176,9 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 		     &answer, &e);
 	if (rc == 0) {
 		volume = json_loadb(buf_cstr(&answer), answer.len, 0, NULL);
-		warn_of_options(cli, volume, options);
-		has_labels = check_labels(cli, volume, flag_list(p, "label"));
+		is_as_wanted = check_options(cli, volume, options);
+		is_as_wanted &=
+			check_labels(cli, volume, flag_list(p, "label"));
 		fprintf(cli->out, "%s\n",
 			cli_clean(a, tree_str(volume, "Name")));
 		w.path = cli_path(
@@ -189,7 +191,7 @@ cmd_volume_create(struct cli *cli, const struct parsed *p)
 	buf_fini(&answer);
 	if (rc < 0)
 		return cli_fail_err(cli, &e);
-	return has_labels ? CLI_OK : CLI_FAILED;
+	return is_as_wanted ? CLI_OK : CLI_FAILED;
 }
 
 /* ---- prune, rm ----------------------------------------------------------- */

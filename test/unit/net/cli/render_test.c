@@ -335,9 +335,9 @@ T(messages_match_docker)
 		  "data9:a=b,c=\ndata10:\n", "" },
 		{ "volume create data9", 0, "data9\n", "" },
 		{ "volume create -o device=x data9", 0, "data9\n", "" },
-		{ "volume create -o device=y data9", 0, "data9\n",
-		  "WARNING: volume data9 already exists with different "
-		  "options, which were not changed\n" },
+		{ "volume create -o device=y data9", 1, "data9\n",
+		  "volume data9 already exists with different options, which "
+		  "cannot be changed: choose another name\n" },
 		{ "volume create --label swarm.standby=1 data9", 1, "data9\n",
 		  "volume data9 already exists, so the label swarm.standby=1 "
 		  "was not added: set it where a service mounts the volume\n" },
