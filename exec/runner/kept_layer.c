@@ -1,6 +1,7 @@
 /* kept_layer.c - see kept_layer.h. A layer's directory is named
  * SERVICE+TASK+SECONDS+BYTES, so one rename keeps it. With volumes, +RAN_S
- * follows. */
+ * follows. An empty file ROOT/discarded/SERVICE records by its time that
+ * such volumes were deleted early. */
 #include "exec/runner/kept_layer.h"
 
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/base/id.h"
 #include "core/base/map.h"
@@ -21,6 +23,7 @@
 
 #define ENTRIES_MAX 200000
 #define GROUPS_MAX 1024
+#define DISCARDED_MAX 100
 /* A layer without volumes ranks like those of a task that ran this long. */
 #define LAYER_RAN_S 600
 #define DOOMED                                                                 \
@@ -252,6 +255,67 @@ kept_layers_exist(const char *root)
 	return fs_exists(path) && !fs_is_empty(AT_FDCWD, path);
 }
 
+/* ---- volumes that were deleted early ------------------------------------- */
+
+static const char *
+discarded_dir(const char *root, struct arena *a)
+{
+	return arena_printf(a, "%s/discarded", root);
+}
+
+static void
+note_discarded(const char *root, const char *service, uint64_t now_s)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *dir = discarded_dir(root, &a);
+	const char *path = arena_printf(&a, "%s/%s", dir, service);
+	const struct timespec times[] = { { (time_t)now_s, 0 },
+					  { (time_t)now_s, 0 } };
+	own_fd int fd = -1;
+
+	(void)mkdir(dir, 0700); /* or it exists */
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || futimens(fd, times) < 0)
+		fprintf(stderr, "cannot record deleted volumes in %s: %s\n",
+			path, strerror(errno));
+}
+
+struct discarded_layers
+kept_layers_discarded(const char *root, uint64_t now_s, struct arena *a)
+{
+	DIR *dir = fs_open_dir(AT_FDCWD, discarded_dir(root, a));
+	struct discarded_layers ret = { 0 };
+	struct stat st;
+
+	for (const struct dirent *it;
+	     dir != NULL && (it = readdir(dir)) != NULL;) {
+		if (fstatat(dirfd(dir), it->d_name, &st, 0) < 0 ||
+		    !S_ISREG(st.st_mode))
+			continue;
+		if ((uint64_t)st.st_mtime + KEPT_LAYER_S <= now_s) {
+			(void)unlinkat(dirfd(dir), it->d_name,
+				       0); /* or later */
+			continue;
+		}
+		ret.last_s = max_u64(ret.last_s, (uint64_t)st.st_mtime);
+		if (ret.services.count < DISCARDED_MAX)
+			*array_push(&ret.services, a) =
+				arena_strdup(a, it->d_name);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return ret;
+}
+
+bool
+kept_layers_were_discarded(const char *root)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *path = discarded_dir(root, &a);
+
+	return fs_exists(path) && !fs_is_empty(AT_FDCWD, path);
+}
+
 /* ---- expiry -------------------------------------------------------------- */
 
 /* It is renamed first, so that an interruption leaves no partial layer to be
@@ -361,5 +425,9 @@ kept_layers_expire(const char *root, struct disk_space disk, uint64_t now_s)
 			*array_push(&left, &a) = all.v[i];
 	}
 	disk.free_bytes += freed;
-	return freed + make_room(&left, disk, doomed);
+	freed += make_room(&left, disk, doomed);
+	for (uint32_t i = 0; i < left.count; i++)
+		if (left.v[i].path == NULL && left.v[i].has_volumes)
+			note_discarded(root, left.v[i].service, now_s);
+	return freed;
 }

@@ -2,7 +2,7 @@
  * kept_layer.h - the files of removed containers: the writable layer in a
  * protected stack, and in any service the anonymous volumes that contain data.
  * They are moved to ROOT/layers as one tree, which stays for a week if there is
- * room. All functions but kept_layers_exist() walk directories, so do not call
+ * room. All functions but the two predicates walk directories, so do not call
  * them on the event loop.
  */
 #ifndef EXEC_RUNNER_KEPT_LAYER_H
@@ -53,5 +53,15 @@ bool kept_layers_exist(const char *root);
  */
 uint64_t kept_layers_expire(const char *root, struct disk_space disk,
 			    uint64_t now_s);
+
+struct discarded_layers {
+	struct strings services;
+	uint64_t last_s; /* since 1970 */
+};
+/* Returns the services whose volumes were deleted for lack of space in the last
+ * week, in a. Deletes older records. */
+struct discarded_layers kept_layers_discarded(const char *root, uint64_t now_s,
+					      struct arena *a);
+bool kept_layers_were_discarded(const char *root);
 
 #endif

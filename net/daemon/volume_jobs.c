@@ -1,4 +1,5 @@
 /* volume_jobs.c - see volume_jobs.h. */
+#include "exec/runner/kept_layer.h"
 #include "net/daemon/volume_jobs.h"
 
 #include <errno.h>
@@ -222,7 +223,9 @@ has_work(const struct volume_jobs *v, const struct volume_job *job)
 {
 	return job->kind == JOB_PATHS || job->kind == JOB_PROBE ||
 	       job->orders.all.count > 0 || !fs_is_empty(AT_FDCWD, v->dir) ||
-	       (job->kind == JOB_CHANGE && foreign_has_docker());
+	       (job->kind == JOB_CHANGE &&
+		(foreign_has_docker() ||
+		 kept_layers_were_discarded(v->d->options.root)));
 }
 
 static int

@@ -77,7 +77,8 @@ find_fn find_disk_failed, find_data_on_failed_disk, find_data_undeleted;
 find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
 	find_second_writer;
 /* unsaved.c */
-find_fn find_data_unsaved, find_files_not_updated, find_data_deleted;
+find_fn find_data_unsaved, find_files_not_updated, find_data_deleted,
+	find_data_left_behind, find_data_discarded;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_without_image,
 	find_standby_unchecked, find_often_frozen, find_data_damaged,

@@ -52,6 +52,8 @@ static const struct finder finders[] = {
 	{ 80, "data-wrong-copy", OBJECT_VOLUME, find_data_wrong },
 	{ 90, "data-diverged", OBJECT_VOLUME, find_data_diverged },
 	{ 100, "data-deleted", OBJECT_VOLUME, find_data_deleted },
+	{ 105, "data-left-behind", OBJECT_SERVICE, find_data_left_behind },
+	{ 107, "data-discarded", OBJECT_NODE, find_data_discarded },
 	{ 110, "data-not-kept", OBJECT_SERVICE, find_data_unsaved },
 	{ 115, "files-not-updated", OBJECT_SERVICE, find_files_not_updated },
 	{ 120, "folder-replaced", OBJECT_VOLUME, find_folder_swapped },

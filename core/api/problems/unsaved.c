@@ -1,8 +1,10 @@
 /* unsaved.c - data that the user assumes is persistent, but that is about to be
  * lost. */
 #include "core/api/problems/finders.h"
+#include "core/base/name_list.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/model/naming.h"
 #include "core/protocol/volume/unnamed.h"
@@ -69,6 +71,101 @@ find_data_unsaved(const struct search *s, const void *object,
 		    find_in_task(s, service, all.v[i], ret))
 			return true;
 	return false;
+}
+
+/* Returns a path with data that the next task of t's slot does not get, or
+ * NULL.
+ */
+static const char *
+path_left_by(const struct search *s, const struct service *service,
+	     const struct task *t)
+{
+	const struct strings *all = &t->status.unnamed_with_data;
+
+	if (all->count == 0 || t->status.keeps_unnamed ||
+	    (t->status.state != TASK_FAILED &&
+	     t->status.state != TASK_COMPLETE &&
+	     !state_task_is_lost(s->env->state, t)))
+		return NULL;
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!unnamed_is_ephemeral(&service->spec.labels,
+					  str_or(all->v[i], "/")))
+			return str_or(all->v[i], "/");
+	return NULL;
+}
+
+/* Returns the task that has replaced t, or NULL. */
+static const struct task *
+successor_of(const struct state *state, const struct task *t)
+{
+	const struct task_span all =
+		state_tasks_of_slot(state, t->service_id, t->slot);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (restart_predecessor(state, all.v[i]) == t)
+			return all.v[i];
+	return NULL;
+}
+
+/* A user has accepted the loss by an update, but not that by a crash. */
+bool
+find_data_left_behind(const struct search *s, const void *object,
+		      struct problem *ret)
+{
+	const struct service *service = object;
+	const struct task_span all =
+		state_tasks_of_service(s->env->state, service->head.id);
+
+	for (size_t i = 0; i < all.count && service->job == NULL; i++) {
+		const struct task *t = all.v[i];
+		const char *path = path_left_by(s, service, t);
+		const struct task *next =
+			path != NULL ? successor_of(s->env->state, t) : NULL;
+
+		if (next == NULL || next->head.created_at <= ret->since)
+			continue;
+		ret->is_event = true;
+		ret->since = next->head.created_at;
+		ret->cause = arena_printf(
+			s->a,
+			"%s was restarted without the data in its anonymous "
+			"volume at %s",
+			problem_task_name(s, t), path);
+		ret->remedy = arena_printf(
+			s->a,
+			"within a week, save the data with \"swarm service "
+			"recover --task %.12s %s DIRECTORY\", and load it into "
+			"a "
+			"named volume; if you do not need it: swarm service "
+			"update --label-add %s=%s %s",
+			t->head.id, service->spec.name, LABEL_EPHEMERAL,
+			shell_word_show(s->a, path), service->spec.name);
+	}
+	return ret->is_event;
+}
+
+bool
+find_data_discarded(const struct search *s, const void *object,
+		    struct problem *ret)
+{
+	const struct node_object *n = object;
+	const struct volume_report *r = homes_report(s->homes, n->head.id);
+	struct name_list names = { 0 };
+
+	if (r == NULL || r->discarded.count == 0)
+		return false;
+	for (uint32_t i = 0; i < r->discarded.count; i++)
+		name_list_add(&names, s->a, str_or(r->discarded.v[i], "?"));
+	ret->is_event = true;
+	ret->since = r->discarded_at;
+	ret->cause = arena_printf(
+		s->a,
+		"to free disk space, it has deleted anonymous volumes of "
+		"replaced tasks of %s, which were recoverable until then",
+		name_list_text(&names, s->a));
+	ret->remedy = "free disk space, and mount named volumes for data that "
+		      "must last";
+	return true;
 }
 
 bool

@@ -113,6 +113,8 @@ TYPE(volume_report, "VolumeReport",
 	STRINGS(docker_volumes, "DockerVolumes", 102, OMIT),
 	STRING(undeleted, "Undeleted", 103, OMIT),
 	STRING(missed_write, "MissedWrite", 110, OMIT),
+	STRINGS(discarded, "Discarded", 120, OMIT),
+	TIME(discarded_at, "DiscardedAt", 121, OMIT),
 	LIST(paths, "Paths", 3, 0, path_fact),
 	LIST(work, "Work", 4, 0, volume_work),
 	LIST(standbys, "Standbys", 5, 0, standby_status));

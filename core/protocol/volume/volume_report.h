@@ -152,6 +152,10 @@ struct volume_report {
 	struct strings docker_volumes; /* those with a name and with files */
 	/* The write that tracking has missed on the running kernel, or NULL. */
 	const char *missed_write;
+	/* The services whose kept anonymous volumes were deleted for lack of
+	 * space in the last week, and when that last happened. */
+	struct strings discarded;
+	int64_t discarded_at;
 };
 
 enum volume_verb {

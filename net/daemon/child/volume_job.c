@@ -16,8 +16,10 @@
 #include "exec/mount/volumes_copies.h"
 #include "exec/mount/volumes_probe.h"
 #include "exec/mount/volumes_writes.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
 #include "exec/os/message.h"
+#include "exec/runner/kept_layer.h"
 #include "net/daemon/child/child.h"
 #include "net/daemon/child/volume_link.h"
 
@@ -30,6 +32,18 @@ missed_write(const char *path, struct arena *a)
 	return v.missed[0] != '\0' ? arena_strdup(a, v.missed) : NULL;
 }
 
+/* dir is ROOT/volumes. */
+static void
+add_discarded(const char *dir, struct arena *a, struct volume_report *to)
+{
+	const char *root = dirname(arena_strdup(a, dir));
+	const struct discarded_layers found = kept_layers_discarded(
+		root, (uint64_t)(clock_wall_ns() / NS_PER_S), a);
+
+	to->discarded = found.services;
+	to->discarded_at = (int64_t)found.last_s * NS_PER_S;
+}
+
 static int
 change(const char *dir, const struct volume_job *job, struct arena *a,
        struct volume_result *ret, struct err *e)
@@ -37,6 +51,7 @@ change(const char *dir, const struct volume_job *job, struct arena *a,
 	const int r = copies_change(dir, &job->orders, a, &ret->report, e);
 
 	foreign_list_volumes(a, &ret->report);
+	add_discarded(dir, a, &ret->report);
 	ret->report.missed_write = missed_write(dir, a);
 	ret->disk_failed = volumes_probe_read(dir, &ret->report, e) < 0;
 	return ret->disk_failed ? -EIO : r;

@@ -1,6 +1,7 @@
 """Volumes without a name, and the list of all data."""
 import glob
 import json
+import os
 import re
 import time
 
@@ -12,7 +13,7 @@ from data import (compose_file, deploy, home, keeper, load, load_declaring,
                   says, standby)
 from node import check, check_in, long, of_stack_deploy, real_timeouts, wait_for
 from project import Project, own_disks
-from remedies import follow, follows
+from remedies import by_hand, follow, follows
 
 
 def risks(m, *flags):
@@ -62,6 +63,38 @@ def recovered(c, task, name):
     c.hosts[0].swarm("service", "recover", "--task", task, "shop_db", to)
     with open(to + "/d/data/rows") as f:
         return f.read().strip()
+
+
+@long
+@of_stack_deploy
+@follows("data-left-behind", "data-discarded")
+def test_a_crash_or_a_full_disk_that_costs_anonymous_data_is_a_problem():
+    with Cluster(managers=1) as c:
+        m, small = c.hosts[0], c.host(size="400m")
+        small.join(m)
+        c.wait_ready()
+        load_declaring(c, "/d/data")
+        m.swarm("node", "pause", m.name)
+        deploy(m, compose_file(meaning="stack"))
+        write(m, "orders")
+        first = m.live("shop_db")[0]["ID"]
+        with open(c.dir + "/next.yml", "w") as f:
+            f.write(compose_file("environment: [A=1]", meaning="stack"))
+        says(m, "--accept data:shop_db", "stack", "diff", "--resolve-image=never", "-c", f.name, "shop")
+        m.swarm("problems")
+        crash(m)
+        with by_hand(m, "data-left-behind", f"recover --task {first[:12]} shop_db"):
+            check(recovered(c, first, "crashed") == "orders", "the data is gone")
+            m.swarm("problems", "--acknowledge", "shop_db")
+        m.swarm("stack", "rm", "--detach=false", "shop")
+        wait_for("its volume is kept", lambda: glob.glob(small.root + "/layers/*"))
+        m.swarm("problems")
+        disk = os.statvfs(small.root)
+        with open(small.root + "/filler", "wb") as f:
+            os.posix_fallocate(f.fileno(), 0, disk.f_bavail * disk.f_frsize - (20 << 20))
+        wait_for("it is deleted", lambda: not glob.glob(small.root + "/layers/*"), 60)
+        os.remove(f.name)
+        follow(m, "data-discarded", "acknowledge")
 
 
 @long

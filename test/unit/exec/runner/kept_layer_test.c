@@ -280,9 +280,16 @@ T(a_crash_loop_with_larger_volumes_does_not_displace_the_database)
 	(void)kept_layers_expire(h.root, disk, NOW + 50);
 	EQ(kept_layers_list(h.root, &h.a).count, KEPT_LAYERS_MAX);
 	OK(is_kept(&h, 2) && is_kept(&h, 39));
+	OK(!kept_layers_were_discarded(h.root));
 	disk.free_bytes = GB;
 	(void)kept_layers_expire(h.root, disk, NOW + 50);
 	EQ(kept_layers_exist(h.root), false);
+	OK(kept_layers_were_discarded(h.root));
+	EQ(kept_layers_discarded(h.root, NOW + 60, &h.a).services.count, 1);
+	EQ(kept_layers_discarded(h.root, NOW + 60, &h.a).last_s, NOW + 50);
+	EQ(kept_layers_discarded(h.root, NOW + 50 + KEPT_LAYER_S, &h.a).last_s,
+	   0);
+	OK(!kept_layers_were_discarded(h.root));
 }
 
 T(the_last_volumes_of_a_service_may_use_more_than_is_free)
