@@ -21,10 +21,11 @@ static const struct {
 	/* A FACT follows from what files declare and nodes measure. A HINT
 	 * rests on a name or a likeness, or on what a user may value. */
 	enum { FACT, HINT } basis;
-	enum { STOPS_SOME, STOPS_ALL } scope; /* see impact_add() */
+	/* See impact_add(). STOPS_OWN: see impact_is_own_update(). */
+	enum { STOPS_SOME, STOPS_OWN, STOPS_ALL } scope;
 } finders[] = {
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_on_protection, FACT, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_mounts, FACT, STOPS_OWN },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_anonymous_mounts, FACT,
 	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_rescheduling, FACT,
@@ -46,6 +47,8 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_other_copy, FACT, STOPS_ALL },
 	{ IMPACT_DATA, OBJECT_BACKUP_JOB, impact_of_restore_elsewhere, FACT,
 	  STOPS_ALL },
+	{ IMPACT_DATA, OBJECT_SERVICE, impact_of_second_replica, HINT,
+	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_drain_on_layers, HINT,
 	  STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_NODE, impact_of_node_removal, FACT, STOPS_SOME },
@@ -336,6 +339,8 @@ impact_of(const struct control *c, struct impacts *to)
 			w.kind = finders[k].kind;
 			w.is_hint = finders[k].basis == HINT;
 			w.is_binding = finders[k].scope == STOPS_ALL ||
+				       (finders[k].scope == STOPS_OWN &&
+					impact_is_own_update(&w)) ||
 				       is_protected_change;
 			if (before != NULL || op->object != NULL)
 				finders[k].find(&w, before, op->object);

@@ -34,6 +34,7 @@ impact_fn impact_of_mounts, impact_of_return, impact_of_seeds,
 impact_fn impact_of_separation, impact_of_older_copy;
 impact_fn impact_on_records, impact_of_labels, impact_of_second_copy;
 impact_fn impact_of_takeover, impact_of_other_copy, impact_of_restore_elsewhere;
+impact_fn impact_of_second_replica;
 impact_fn impact_of_anonymous_mounts, impact_of_rescheduling;
 impact_fn impact_on_anonymous_data, impact_of_drain_on_anonymous_data;
 impact_fn impact_on_layers, impact_of_drain_on_layers;

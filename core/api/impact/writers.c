@@ -1,9 +1,12 @@
 /* writers.c - a volume gets two writers if another copy replaces it, or its
- * services give it up, while its host still runs their tasks. */
+ * services give it up, while its host still runs their tasks. So it does if its
+ * service gets a second replica. */
 #include "core/api/impact/impact_impl.h"
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
+#include "core/manager/homes/stay.h"
 #include "core/model/backup_job.h"
+#include "core/model/naming.h"
 
 /* name is the one that the user gave, so one flag accepts the impact for the
  * whole group. standby is NULL unless a standby replaces o. */
@@ -79,4 +82,41 @@ impact_of_restore_elsewhere(struct assessment *w, const void *before,
 
 	if (o != NULL && !str_eq(o->node_id, j->node_id))
 		add_if_unfenced(w, restored_name(w), o, NULL);
+}
+
+/* No fact tells a database from workers that share files, so this only
+ * informs. */
+void
+impact_of_second_replica(struct assessment *w, const void *before,
+			 const void *after)
+{
+	const struct service *from = before, *to = after;
+	struct sources all;
+
+	if (from == NULL || to == NULL ||
+	    mode_of(&from->spec) != MODE_REPLICATED ||
+	    mode_of(&to->spec) != MODE_REPLICATED ||
+	    service_replicas(&from->spec) > 1 ||
+	    service_replicas(&to->spec) < 2 ||
+	    source_writes_shared(&to->spec.labels))
+		return;
+	all = sources_of(to, &to->spec.task, w->a);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct source *src = &all.v[i];
+		const char *name = source_name(src, to, 1, NULL, w->a);
+
+		if (!src->writes || src->per_slot || src->unnamed != NULL ||
+		    !stay_may_tie(&w->v, to, src, name))
+			continue;
+		impact_add(w, IMPACT_REPORTED, to->spec.name,
+			   "replicas of %s %s write to the same %s, which "
+			   "corrupts "
+			   "the data of a program that must be its only "
+			   "writer, such as a database",
+			   to->spec.name,
+			   stay_is_spread(&w->v, to, src)
+				   ? "that run on one host"
+				   : "all",
+			   stay_word(name, w->a));
+	}
 }

@@ -95,7 +95,8 @@ def test_data_is_not_left_behind_by_a_detour():
         plain.deploy("swarm", with_data("old"), "shop_test")
         a.refused("others:shop_test_db", {**with_data("test_old"), "volumes": {"test_old": {}}})
         a.deploy("swarm", with_data("old"))
-        check_in("would no longer mount its data", plain.deploy("swarm", with_data(None), "shop_test"))
+        check_in("would no longer mount its data", plain.deploy(
+            "swarm", with_data(None), "--accept data shop_test"))
         a.m.swarm("exec", "shop_db", "touch", "/data/row")
         a.refused("data:shop_db", mounts("old:/elsewhere"))
         a.refused("data:shop_db", mounts("old:/before", "new:/data"))

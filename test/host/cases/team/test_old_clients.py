@@ -39,7 +39,7 @@ def shop(banner="sale", volume="one", **top):
 
 
 def pipeline(program):
-    """What a script for 0.4.0 does to an unprotected stack. Only lost values are refused."""
+    """What a script for 0.4.0 does to an unprotected stack. Only lost values and data are refused."""
     deploy = "stack deploy -q -c compose.yml shop"
     with Team() as c:
         a = Client(c, program)
@@ -49,7 +49,8 @@ def pipeline(program):
         a.run("stack run -d --stack shop web sleep 1000")
         a.put("compose.yml", shop(banner="", volume="two"))
         check_in("--accept value:MAINTENANCE", a.run(deploy, 1))
-        check_in("shop_db would start without its data", a.run(deploy + " --accept value"))
+        check_in("shop_db would start without its data", a.run(deploy + " --accept value", 1))
+        a.run(deploy + " --accept value --accept data")
         check_in("BANNER=", a.env())
         a.run("stack rollback -q shop")
         a.run("exec shop_db test -e /data/row")
@@ -85,7 +86,7 @@ def test_dockers_client_is_warned_and_not_refused():
         check("--accept" not in said and "BANNER=" in a.env(), said)
 
 
-def test_a_terminal_asks_where_a_script_is_warned():
+def test_a_terminal_asks_before_data_is_left_behind():
     with Team() as c:
         a = Client(c, SWARM)
         a.put("compose.yml", shop())

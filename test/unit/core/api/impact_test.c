@@ -5,6 +5,7 @@
 #include "core/api/impact/impact.h"
 
 #include "core/codec/strings.h"
+#include "core/manager/update/startup.h"
 #include "core/model/compose_names.h"
 #include "core/model/disk_space.h"
 #include "core/model/stack/protect.h"
@@ -197,6 +198,40 @@ T(mounts_keep_their_data)
 		"data:");
 }
 
+T(only_dockers_client_starts_a_service_without_its_data)
+{
+	const char *moved = SPEC("shop", "db", "", VOLUME("shop_new"), "");
+
+	OPEN(s);
+	HAS(of_put(&s, "POST /stacks/shop/deploy", with(&s, moved)),
+	    "refused data:shop_db");
+	HAS(of_put(&s, "POST /services/x/update?complete=true",
+		   with(&s, moved)),
+	    "refused data:shop_db");
+	HAS(of_put(&s, "POST /services/x/update", with(&s, moved)),
+	    "told data:shop_db");
+}
+
+T(a_second_replica_on_a_volume_is_announced)
+{
+	const char *shared =
+		SPEC("shop", "db", ",\"" LABEL_SHARED_WRITES "\":\"true\"",
+		     VOLUME("shop_data"), "");
+	const char *reader =
+		SPEC("shop", "db", "",
+		     MOUNT("volume", "shop_data", ",\"ReadOnly\":true"), "");
+
+	OPEN(s);
+	HAS(of_put(&s, DEPLOY, scaled(with(&s, SHOP_DB_SPEC), 2)),
+	    "told data:shop_db: replicas of shop_db that run on one host write "
+	    "to the same volume shop_data");
+	MISSING(of_put(&s, DEPLOY, scaled(with(&s, shared), 2)), "the same");
+	MISSING(of_put(&s, DEPLOY, scaled(with(&s, reader), 2)), "the same");
+	put(&s, scaled(with(&s, SHOP_DB_SPEC), 2));
+	MISSING(of_put(&s, DEPLOY, scaled(with(&s, SHOP_DB_SPEC), 3)),
+		"the same");
+}
+
 static void
 measure(struct shop *s, const char *volume, uint64_t bytes)
 {
@@ -373,6 +408,48 @@ T(data_in_an_anonymous_volume_stops_only_our_own_client)
 	n->status.disk = DISK_NEARLY_FULL;
 	ct_put(&s.c, n, TX_ANY);
 	HAS(of_put(&s, deploy, with(&s, next)), "the data is deleted");
+}
+
+T(a_restart_without_the_anonymous_data_is_a_problem)
+{
+	for (int has_data = 0; has_data < 2; has_data++) {
+		struct task *t;
+
+		OPEN(s);
+		put(&s, with(&s, SPEC("shop", "web", "", V("1"), "")));
+		t = object_clone(task_of(&s, "shop_web"));
+		if (has_data)
+			strings_add(&t->status.unnamed_with_data,
+				    object_arena(t), "/data");
+		t->status.state = TASK_FAILED;
+		put(&s, t);
+		EQ(shop_problem(&s, "data-left-behind") != NULL, has_data);
+		if (!has_data)
+			continue;
+		HAS(shop_problem(&s, "data-left-behind")->remedy,
+		    "swarm service recover --task ");
+		shop_do(&s, "POST /swarm/problems/acknowledge?name=shop_web",
+			NULL);
+		OK(shop_problem(&s, "data-left-behind") == NULL);
+	}
+}
+
+T(a_task_that_no_node_watches_is_not_silent)
+{
+#define IN_COMPOSE ",\"" STACK_MEANING_LABEL "\":\"compose\""
+	struct task *old;
+
+	OPEN(s);
+	put(&s, with(&s, SPEC("shop", "web", IN_COMPOSE, V("1"), "")));
+	old = object_clone(task_of(&s, "shop_web"));
+	old->status.listened_at = s.c.now.wall_ns;
+	old->status.state = old->desired_state = TASK_SHUTDOWN;
+	put(&s, old);
+	put(&s, with(&s, SPEC("shop", "web", IN_COMPOSE, V("2"), "")));
+	OK(startup_is_silent(s.c.state, task_of(&s, "shop_web")));
+	put(&s, with(&s, SPEC("shop", "web", "", V("3"), "")));
+	OK(!startup_is_silent(s.c.state, task_of(&s, "shop_web")));
+#undef IN_COMPOSE
 }
 
 T(a_service_with_data_stops_waiting_for_its_host_only_if_that_is_accepted)
