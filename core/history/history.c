@@ -39,7 +39,7 @@ collect(const struct state *s, const char *stack, enum numbering which,
 	struct arena *a)
 {
 	const struct object_span all = state_all_named(s, OBJECT_ENTRY, stack);
-	struct entries ret = { 0 };
+	struct entries ret = { .state = s };
 
 	for (size_t i = 0; i < all.count; i++) {
 		const struct stack_entry *e = all.v[i];
@@ -73,6 +73,26 @@ history_newest(const struct state *s, const char *stack)
 	const struct entries all = history_entries(s, stack, &a);
 
 	return all.count > 0 ? all.v[all.count - 1]->number : 0;
+}
+
+uint32_t
+history_index(struct entries all, uint64_t number)
+{
+	uint32_t at = 0;
+
+	while (at < all.count && all.v[at]->number != number)
+		at++;
+	return at;
+}
+
+uint32_t
+history_last_request(struct entries all)
+{
+	uint32_t last = all.count - 1;
+
+	while (last > 0 && all.v[last]->kind == ENTRY_SCALE)
+		last--;
+	return last;
 }
 
 bool
@@ -113,8 +133,11 @@ static bool
 matches(const struct filters *f, const struct stack_entry *e, struct arena *a)
 {
 	return control_filter_prefix(f, "author", e->author) &&
-	       filters_match(f, "kind",
-			     enum_name(&entry_kind_names, e->kind)) &&
+	       (filters_match(f, "kind",
+			      enum_name(&entry_kind_names, e->kind)) ||
+		(e->event != ENTRY_REVISES &&
+		 filters_match(f, "kind",
+			       enum_name(&entry_event_names, e->event)))) &&
 	       filters_match(f, "result",
 			     enum_name(&entry_result_names, e->result)) &&
 	       filters_match(
@@ -137,6 +160,21 @@ put_entry(struct control_list *l, const struct filters *f,
 		return;
 	shown.phase = (int)progress_phase(l->c, e);
 	control_list_put(l, &stack_entry_type, &shown);
+}
+
+static void
+put_numbered(struct control_list *l, const struct filters *f,
+	     struct entries all, uint32_t at)
+{
+	const struct stack_entry *to =
+		at == rollback_last_change(all) ? rollback_target(all) : NULL;
+	struct stack_entry shown = *all.v[at];
+
+	shown.event = (int)events_classify(all, at);
+	if (to != NULL)
+		shown.rollback_to =
+			(struct opt_u64){ .v = to->number, .set = true };
+	put_entry(l, f, &shown);
 }
 
 static void
@@ -197,7 +235,7 @@ list_entries(struct control *c)
 		     others.v[k]->head.made < all.v[i]->head.made))
 			put_entry(&l, &f, others.v[k++]);
 		else
-			put_entry(&l, &f, all.v[i++]);
+			put_numbered(&l, &f, all, i++);
 	control_list_end(&l);
 }
 

@@ -11,6 +11,9 @@
  *     may start one automatically (recovery.c).
  *  4. A request that must wait is stored as a pending entry, and the leader
  *     runs it later (queue.c). A stack has at most one.
+ *  5. An entry that leaves the version as it is, such as a restart, is an event
+ *     and not a revision (events.c). It displaces no revision, and a rollback
+ *     skips it.
  *
  * So no outcome depends on a client or on one leader. A client only follows the
  * entry (progress.c).
@@ -31,7 +34,13 @@ extern const struct feature history_feature;
 struct entries {
 	const struct stack_entry **v; /* the oldest first */
 	uint32_t count;
+	const struct state *state; /* the tables that they are from */
 };
+/* Returns the index of the entry with this number, or all.count. */
+uint32_t history_index(struct entries all, uint64_t number);
+/* Returns the index of the last entry that is not of the kind ENTRY_SCALE. all
+ * must not be empty. */
+uint32_t history_last_request(struct entries all);
 /* Returns the entries that have a number. */
 struct entries history_entries(const struct state *s, const char *stack,
 			       struct arena *a);
@@ -70,6 +79,15 @@ void capture_forget(struct stack_state *state, const struct content_owner *o,
  * NULL. */
 const struct content_owner *capture_forgotten(const struct control *c);
 
+/* ---- events.c ------------------------------------------------------------ */
+
+enum entry_event events_classify(struct entries all, uint32_t at);
+/* Returns the index of the revision that the entry is, or follows as an event.
+ * If that revision was deleted, its oldest event takes its place. */
+uint32_t events_revision_of(struct entries all, uint32_t at);
+/* Returns the number of the next revision, or UINT64_MAX. */
+uint64_t events_end_of(struct entries all, uint32_t at);
+
 /* ---- removal.c ----------------------------------------------------------- */
 
 /* Stores the remains of a stack whose last object c removes, if it has data. */
@@ -95,8 +113,7 @@ const struct stack_state *rollback_except(const struct state *s,
  * returned to. Otherwise returns NULL. */
 const struct stack_entry *rollback_undone_for(struct entries all,
 					      const struct stack_entry *e);
-/* Returns the index of the last entry that is not just a scaling. all must not
- * be empty. */
+/* Returns the index of the last revision. all must not be empty. */
 uint32_t rollback_last_change(struct entries all);
 /* Returns the entry that a rollback without a number goes to: the last one that
  * worked before the last change, or else the oldest. NULL: there is none. */

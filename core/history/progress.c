@@ -164,6 +164,16 @@ warning_of(const struct control *c, const struct deployment *d)
 	return o.weight == OBJECTION_WARNS ? o.text : NULL;
 }
 
+static bool
+is_undone_by_rollback(const struct control *c, const struct stack_entry *e)
+{
+	const struct entries all =
+		history_entries(c->env->state, e->stack, c->a);
+
+	return rollback_target(all) != NULL &&
+	       all.v[rollback_last_change(all)] == e;
+}
+
 static struct deployment
 describe(const struct control *c, const struct stack_entry *e)
 {
@@ -180,8 +190,7 @@ describe(const struct control *c, const struct stack_entry *e)
 	if (c->r->params.answer)
 		d.answer = e->answer;
 	if (e->result == ENTRY_RUNNING && e->request == NULL &&
-	    e->kind == ENTRY_DEPLOY &&
-	    rollback_target(history_entries(c->env->state, e->stack, c->a)))
+	    e->kind == ENTRY_DEPLOY && is_undone_by_rollback(c, e))
 		d.way_back =
 			arena_printf(c->a, "swarm stack rollback %s", e->stack);
 	if (e->result == ENTRY_RUNNING || e->request != NULL)

@@ -189,7 +189,7 @@ is_base_current(struct control *c)
 	if (!c->r->params.base.set)
 		return true;
 	if (all.count == 0 ? base == 0
-			   : base >= all.v[rollback_last_change(all)]->number &&
+			   : base >= all.v[history_last_request(all)]->number &&
 				     base <= all.v[all.count - 1]->number)
 		return true;
 	control_error(c->ret, 412,

@@ -175,10 +175,8 @@ find_way_back(const struct control_env *env, struct entries all,
 	const struct entry_member *culprit =
 		members_find(e, e->failure->service_id);
 	struct way_back w = { 0 };
-	uint32_t at = 0, before;
+	uint32_t at = history_index(all, e->number), before;
 
-	while (all.v[at]->number != e->number)
-		at++;
 	if (!has_ever_worked(all, at))
 		return w;
 	/* A deployment that was overtaken has never proved to work. */
@@ -186,6 +184,9 @@ find_way_back(const struct control_env *env, struct entries all,
 	while (at > 0 && all.v[at]->kind == ENTRY_DEPLOY &&
 	       all.v[at]->result == ENTRY_OVERTAKEN && !all.v[at]->was_settled)
 		at--;
+	/* A failed event has no other version to return to. */
+	if (events_end_of(all, at) > e->number)
+		return w;
 	w.to = all.v[at];
 	w.point = find_point(env, w.to);
 	if (w.to->state == NULL)
@@ -242,7 +243,7 @@ find_way(const struct control_env *env, const struct stack_entry *e,
 	 struct arena *a)
 {
 	const struct entries all = history_entries(env->state, e->stack, a);
-	const struct stack_entry *last = all.v[rollback_last_change(all)];
+	const struct stack_entry *last = all.v[history_last_request(all)];
 	struct way_back w = e->returns_to.set ? find_way_forward(env, all, e)
 					      : find_way_back(env, all, e, a);
 
@@ -279,10 +280,14 @@ static void
 leave_as_is(const struct state *s, struct stack_entry *e, const char *why,
 	    struct arena *a)
 {
+	const struct entries all = history_entries(s, e->stack, a);
+	const uint32_t at = history_index(all, e->number);
+	const bool deploys_version = e->kind == ENTRY_DEPLOY &&
+				     at < all.count &&
+				     events_revision_of(all, at) == at;
 	struct remains r = { 0 };
 
-	for (uint32_t i = 0; e->kind == ENTRY_DEPLOY && i < e->changes.count;
-	     i++)
+	for (uint32_t i = 0; deploys_version && i < e->changes.count; i++)
 		remains_add(&r, &e->changes.v[i],
 			    state_get(s, OBJECT_SERVICE, e->changes.v[i].id),
 			    a);
@@ -538,7 +543,7 @@ unanswered(const struct state *s, const char *stack, struct arena *a)
 {
 	const struct entries all = history_entries(s, stack, a);
 	const struct stack_entry *e =
-		all.count > 0 ? all.v[rollback_last_change(all)] : NULL;
+		all.count > 0 ? all.v[history_last_request(all)] : NULL;
 
 	return e != NULL && e->returns_to.set && e->failure != NULL &&
 			       e->result != ENTRY_FAILED

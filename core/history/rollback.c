@@ -42,16 +42,23 @@ has_network(const struct stack_state *s, const char *name)
 	return false;
 }
 
+/* A service that is not reverted keeps the effects of later events. It is
+ * listed all the same, so that its failed tasks are started again. */
 static void
 add_services(struct way *w)
 {
 	for (uint32_t i = 0; i < w->to.services.count; i++) {
 		const struct revision *r = &w->to.services.v[i];
 		const struct revision *left = service_in(w->only, r->spec.name);
+		const struct service *s = state_named(
+			w->c->env->state, OBJECT_SERVICE, r->spec.name);
+		const bool stays =
+			s != NULL && left != NULL &&
+			image_pin_agrees(left->pin, r->pin) &&
+			model_equal(&service_spec_type, &left->spec, &r->spec);
 
-		if (left == NULL || !image_pin_agrees(left->pin, r->pin) ||
-		    !model_equal(&service_spec_type, &left->spec, &r->spec))
-			*array_push(&w->undo.was.services, w->c->a) = *r;
+		*array_push(&w->undo.was.services, w->c->a) =
+			stays ? revision_of(s) : *r;
 	}
 }
 
@@ -221,15 +228,17 @@ static struct strings
 notes_on(const struct control *c, const struct stack_entry *to,
 	 const char *warning)
 {
-	const uint64_t newest = history_newest(c->env->state, to->stack);
+	const struct entries all =
+		history_entries(c->env->state, to->stack, c->a);
+	const uint64_t from = all.v[rollback_last_change(all)]->number;
 	struct strings ret = { 0 };
 
-	if (c->r->params.dry_run && to->number != newest)
+	if (c->r->params.dry_run && to->number < from)
 		strings_add(&ret, c->a,
 			    arena_printf(c->a,
 					 "This rolls back from revision %llu "
 					 "to revision %llu.",
-					 (unsigned long long)newest,
+					 (unsigned long long)from,
 					 (unsigned long long)to->number));
 	if (to->result == ENTRY_FAILED)
 		strings_add(
@@ -291,11 +300,7 @@ return_to_number(struct control *c, struct entries all, const char *text)
 uint32_t
 rollback_last_change(struct entries all)
 {
-	uint32_t last = all.count - 1;
-
-	while (last > 0 && all.v[last]->kind == ENTRY_SCALE)
-		last--;
-	return last;
+	return events_revision_of(all, all.count - 1);
 }
 
 /* A version that was rolled back may have looked well between two crashes. */
@@ -377,6 +382,8 @@ last_deployment(struct entries all)
 	for (uint32_t i = all.count; i > 0; i--) {
 		const int kind = all.v[i - 1]->kind;
 
+		if (events_classify(all, i - 1) != ENTRY_REVISES)
+			continue;
 		if (kind == ENTRY_DEPLOY || kind == ENTRY_FOUND)
 			return i - 1;
 		if (kind == ENTRY_ROLLBACK)
@@ -397,7 +404,7 @@ what_stays(struct entries all, const struct stack_entry *to, struct arena *a)
 
 	if (at == all.count || all.v[at]->number > to->number)
 		return NULL;
-	before = rollback_target((struct entries){ all.v, at + 1 });
+	before = rollback_target((struct entries){ all.v, at + 1, all.state });
 	if (before == NULL)
 		return NULL;
 	for (uint32_t i = 0; i < last->changes.count; i++)
@@ -412,7 +419,6 @@ what_stays(struct entries all, const struct stack_entry *to, struct arena *a)
 		(unsigned long long)before->number, to->stack);
 }
 
-/* Services that the changes since have not touched stay as they were scaled. */
 static void
 take_last_back(struct control *c, struct entries all)
 {

@@ -5,6 +5,7 @@
 
 NAMES(stack_action, "unchanged", "create", "update", "remove");
 NAMES(entry_kind, "deploy", "rollback", "change", "scale", "found");
+NAMES(entry_event, "rerun", "restart", "scale");
 NAMES(entry_result, "running", "succeeded", "failed", "overtaken", "untried");
 NAMES(entry_phase, "queued", "snapshot", "rollout", "verify", "removing",
       "ended");
@@ -79,6 +80,8 @@ TYPE(stack_entry, "StackEntry",
 	LIST(impacts, "Impacts", 17, OMIT, impact),
 	ENUM(phase, "Phase", 20, OMIT, entry_phase),
 	OPT_U64(returns_to, "ReturnsTo", 21, OMIT),
+	ENUM(event, "Event", 40, OMIT, entry_event),
+	OPT_U64(rollback_to, "RollbackTo", 41, OMIT),
 	LIST(members, "Members", 22, INTERNAL, entry_member),
 	PTR(request, "Request", 23, INTERNAL, entry_request),
 	STRING(answer, "Answer", 24, INTERNAL),

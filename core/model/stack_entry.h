@@ -27,6 +27,11 @@ enum stack_action {
 struct stack_field {
 	const char *path, *from, *to;
 };
+/* The paths that describe tasks, and are no fields of a specification. */
+#define FIELD_TASKS "Tasks"
+#define FIELD_RUN "Run"
+#define FIELD_UPDATE_STATE "UpdateStatus.State"
+
 struct stack_change {
 	const char *type; /* "service", "network", "secret", "config" */
 	const char *name, *id;
@@ -47,6 +52,14 @@ enum entry_kind {
 	ENTRY_CHANGE, /* of single objects, as by Docker's client */
 	ENTRY_SCALE,  /* only of numbers of replicas */
 	ENTRY_FOUND,  /* the stack is older than its history */
+};
+/* Only an entry that changes a setting, an image or a file is a revision. The
+ * others are events, which a rollback skips. */
+enum entry_event {
+	ENTRY_REVISES,
+	ENTRY_RERUNS, /* jobs */
+	ENTRY_RESTARTS,
+	ENTRY_SCALES,
 };
 enum entry_result {
 	ENTRY_RUNNING = 1,
@@ -113,7 +126,12 @@ struct stack_entry {
 	/* Of an automatic rollback: the number of the entry that it restores.
 	 */
 	struct opt_u64 returns_to;
-	int phase; /* enum entry_phase; computed for the API, never stored */
+
+	/* Computed for the API, never stored: */
+	int phase; /* enum entry_phase */
+	int event; /* enum entry_event */
+	/* Of the revision that a rollback undoes by default: its target. */
+	struct opt_u64 rollback_to;
 
 	/* Internal: */
 	LIST_OF(struct entry_member) members; /* of a whole stack's request */
@@ -139,6 +157,6 @@ struct stack_entry {
 extern const struct type stack_entry_type, stack_change_type,
 	entry_failure_type;
 extern const struct enum_names stack_action_names, entry_kind_names,
-	entry_result_names, entry_phase_names;
+	entry_event_names, entry_result_names, entry_phase_names;
 
 #endif

@@ -8,7 +8,9 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/renewal.h"
 #include "core/manager/update/revision.h"
+#include "core/model/image/load.h"
 #include "core/model/settings.h"
 #include "core/model/stack/behavior.h"
 #include "core/point/points.h"
@@ -26,7 +28,16 @@ put_by(const struct tx *tx, size_t at)
 }
 
 /* In the order of their weight. */
-enum task_change { TASKS_STAY, TASKS_RESTART, TASKS_GET_NEW_VERSION };
+enum task_change { TASKS_STAY, TASKS_MAY_CHANGE, TASKS_GET_NEW_VERSION };
+
+/* A restart looks up a tag without a digest again, and may renew volumes. */
+static bool
+only_restarts(const struct service *from, const struct service *to)
+{
+	return service_digest(to) != NULL &&
+	       str_eq(service_digest(from), service_digest(to)) &&
+	       !renewal_is_undone_by(to, &from->spec);
+}
 
 static enum task_change
 task_change_of(const struct control *c, const struct service *to)
@@ -41,9 +52,9 @@ task_change_of(const struct control *c, const struct service *to)
 	was = revision_of(from);
 	if (revision_same_tasks(&was, &is))
 		return TASKS_STAY;
-	is.spec.task.force_update = was.spec.task.force_update;
-	return revision_same_tasks(&was, &is) ? TASKS_RESTART
-					      : TASKS_GET_NEW_VERSION;
+	if (!revision_same_version(&was, &is))
+		return TASKS_GET_NEW_VERSION;
+	return only_restarts(from, to) ? TASKS_STAY : TASKS_MAY_CHANGE;
 }
 
 /* In the order of their weight. */
@@ -116,7 +127,7 @@ struct need {
 	const char *stack; /* NULL: it needs none */
 	bool is_stated;	   /* by a label or a flag, which --accept does not
 			      override */
-	bool is_restart;   /* no other version starts */
+	bool is_restart;   /* no other version is known to start */
 };
 
 /* A rollback has to be quick and to work on a full disk, so it gets no point.
@@ -150,7 +161,7 @@ need_of(const struct control *c)
 	if (setting == SETTING_NONE || setting == SETTING_DECLINED)
 		return (struct need){ 0 };
 	return (struct need){ stack, setting == SETTING_STATED,
-			      most == TASKS_RESTART };
+			      most == TASKS_MAY_CHANGE };
 }
 
 /* Returns a point that also serves this request, or NULL. Docker's client

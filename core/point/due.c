@@ -39,16 +39,40 @@ is_in_use(const struct state *s, const struct point *p)
 	return p->stops_deploy;
 }
 
-/* Each kind has its own limit. So repeating a deployment that fails displaces
- * no point of a version that has worked. */
-enum kind { KIND_SCHEDULED, KIND_GOOD, KIND_OTHER, KINDS };
+/* Each kind has its own limit. So neither a restart nor repeating a deployment
+ * that fails displaces a point of a version that has worked. */
+enum kind { KIND_SCHEDULED, KIND_GOOD, KIND_BEFORE_EVENT, KIND_OTHER, KINDS };
+
+/* The entry that followed p may have been deleted. It was an event if no
+ * revision has come since. */
+static bool
+precedes_event(struct entries history, const struct point *p)
+{
+	const uint32_t next = history_index(history, p->entry + 1);
+
+	if (next < history.count)
+		return events_classify(history, next) != ENTRY_REVISES;
+	return history.count > 0 &&
+	       p->entry < history.v[history.count - 1]->number &&
+	       p->entry >= history.v[rollback_last_change(history)]->number;
+}
 
 static enum kind
-kind_of(const struct point *p)
+kind_of(struct homes_view *v, const struct point *p)
 {
-	return p->origin == POINT_BY_SCHEDULE ? KIND_SCHEDULED
-	       : p->has_worked		      ? KIND_GOOD
-					      : KIND_OTHER;
+	if (p->origin == POINT_BY_SCHEDULE)
+		return KIND_SCHEDULED;
+	if (precedes_event(history_entries(v->state, p->stack, &v->arena), p))
+		return KIND_BEFORE_EVENT;
+	return p->has_worked ? KIND_GOOD : KIND_OTHER;
+}
+
+/* A scheduled point is always replaced by a later one. */
+static bool
+must_stay(struct homes_view *v, const struct point *p)
+{
+	return is_in_use(v->state, p) || (p->origin == POINT_BEFORE_DEPLOY &&
+					  p == point_for_rollback(v, p->stack));
 }
 
 static int64_t
@@ -81,9 +105,9 @@ retain(struct homes_view *v, const char *stack)
 		if (!due_is_automatic(p) || p->phase == POINT_TAKING ||
 		    p->phase == POINT_DELETING)
 			continue;
-		if ((p->phase == POINT_READY ? left[kind_of(p)]-- <= 0
+		if ((p->phase == POINT_READY ? left[kind_of(v, p)]-- <= 0
 					     : has_later[p->origin]) &&
-		    !is_in_use(v->state, p))
+		    !must_stay(v, p))
 			take_delete(v, p);
 		has_later[p->origin] = true;
 	}
@@ -95,16 +119,16 @@ const struct point *
 due_displaced(struct homes_view *v, const struct point *p)
 {
 	const struct points all = take_list(v->state, p->stack, &v->arena);
-	int64_t left = limit_of(v, p->stack, kind_of(p)) - 1;
+	int64_t left = limit_of(v, p->stack, kind_of(v, p)) - 1;
 	bool has_later = false;
 
 	for (uint32_t i = all.count; due_is_automatic(p) && i > 0; i--) {
 		const struct point *x = all.v[i - 1];
 
 		if (!due_is_automatic(x) || x->phase != POINT_READY ||
-		    kind_of(x) != kind_of(p))
+		    kind_of(v, x) != kind_of(v, p))
 			continue;
-		if (left-- <= 0 && has_later && !is_in_use(v->state, x) &&
+		if (left-- <= 0 && has_later && !must_stay(v, x) &&
 		    data_point_is_usable(v, x))
 			return x;
 		has_later |= data_point_is_usable(v, x);

@@ -196,6 +196,8 @@ extern const struct control_handler point_handlers[];
  */
 int point_find(struct homes_view *v, const char *stack, const char *name,
 	       const struct point **ret, struct err *e);
+/* Returns whether p has the same services as this state, apart from events. */
+bool point_has_version(const struct point *p, const struct stack_state *state);
 /* Returns the point of the revision that a rollback goes to, or NULL. */
 const struct point *point_for_rollback(struct homes_view *v, const char *stack);
 /* Sets the reply for an error from a function of core/point. */

@@ -9,6 +9,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/text.h"
+#include "core/manager/update/revision.h"
 #include "core/point/points.h"
 #include "core/protocol/volume.h"
 
@@ -37,12 +38,57 @@ answer(struct control *c, struct homes_view *v, int code, const struct err *e,
 		control_propose(c, 200, body);
 }
 
+bool
+point_has_version(const struct point *p, const struct stack_state *state)
+{
+	const struct stack_state *own = &p->state;
+	uint32_t same = 0;
+
+	for (uint32_t i = 0; i < own->services.count; i++)
+		for (uint32_t k = 0; k < state->services.count; k++)
+			same += str_eq(own->services.v[i].spec.name,
+				       state->services.v[k].spec.name) &&
+				revision_same_version(&own->services.v[i],
+						      &state->services.v[k]);
+	return same == own->services.count && same == state->services.count;
+}
+
+/* Returns the newest point of a revision and its events, or NULL. A gap in the
+ * history may have had other revisions, so the versions are compared. */
+static const struct point *
+point_of_revision(struct homes_view *v, struct entries history, uint64_t number)
+{
+	const uint32_t at = history_index(history, number);
+	const struct stack_entry *e;
+	struct points all;
+	uint64_t first, end;
+
+	if (at == history.count)
+		return NULL;
+	e = history.v[at];
+	all = take_list(v->state, e->stack, &v->arena);
+	first = history.v[events_revision_of(history, at)]->number;
+	end = events_end_of(history, at);
+	for (uint32_t i = all.count; i > 0; i--) {
+		const struct point *p = all.v[i - 1];
+
+		if (p->phase == POINT_READY &&
+		    (p->entry == number ||
+		     (p->entry >= first && p->entry < end && e->state != NULL &&
+		      point_has_version(p, e->state))))
+			return p;
+	}
+	return NULL;
+}
+
 int
 point_find(struct homes_view *v, const char *stack, const char *name,
 	   const struct point **ret, struct err *e)
 {
 	const struct points all = take_list(v->state, stack, &v->arena);
 	const char *prefix = arena_printf(&v->arena, "%s.", name);
+	const struct point *of_event = NULL;
+	uint64_t number;
 
 	for (uint32_t i = all.count; i > 0; i--) {
 		const struct point *p = all.v[i - 1];
@@ -53,6 +99,13 @@ point_find(struct homes_view *v, const char *stack, const char *name,
 			*ret = p;
 			return 0;
 		}
+	}
+	if (str_to_u64(name, &number))
+		of_event = point_of_revision(
+			v, history_entries(v->state, stack, &v->arena), number);
+	if (of_event != NULL) {
+		*ret = of_event;
+		return 0;
 	}
 	return err_set(
 		e, -ENOENT,
@@ -65,17 +118,12 @@ point_find(struct homes_view *v, const char *stack, const char *name,
 const struct point *
 point_for_rollback(struct homes_view *v, const char *stack)
 {
-	const struct stack_entry *good =
-		rollback_target(history_entries(v->state, stack, &v->arena));
-	const struct points all = take_list(v->state, stack, &v->arena);
+	const struct entries history =
+		history_entries(v->state, stack, &v->arena);
+	const struct stack_entry *good = rollback_target(history);
 
-	if (good == NULL)
-		return recreated_point(v, stack);
-	for (uint32_t i = all.count; i > 0; i--)
-		if (all.v[i - 1]->phase == POINT_READY &&
-		    all.v[i - 1]->entry == good->number)
-			return all.v[i - 1];
-	return NULL;
+	return good != NULL ? point_of_revision(v, history, good->number)
+			    : recreated_point(v, stack);
 }
 
 /* ---- points -------------------------------------------------------------- */

@@ -14,7 +14,6 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/heritage.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/update/revision.h"
 #include "core/model/status.h"
 #include "core/point/points.h"
 #include "core/protocol/volume/unnamed.h"
@@ -38,20 +37,6 @@ warn(struct planning *w, const char *text)
 }
 
 /* ---- the point ----------------------------------------------------------- */
-
-static bool
-has_same_tasks(const struct stack_state *x, const struct stack_state *y)
-{
-	uint32_t same = 0;
-
-	for (uint32_t i = 0; i < x->services.count; i++)
-		for (uint32_t k = 0; k < y->services.count; k++)
-			same += str_eq(x->services.v[i].spec.name,
-				       y->services.v[k].spec.name) &&
-				revision_same_tasks(&x->services.v[i],
-						    &y->services.v[k]);
-	return same == x->services.count && same == y->services.count;
-}
 
 /* Returns the newest point of the entries between these two, or NULL. */
 static const struct point *
@@ -95,15 +80,19 @@ choose_point(struct planning *w, struct err *e)
 	last = all.v[rollback_last_change(all)];
 	later = point_between(w, good, last);
 	if (later != NULL && last->result != ENTRY_FAILED &&
-	    good->state != NULL && has_same_tasks(good->state, &later->state)) {
+	    good->state != NULL && point_has_version(later, good->state)) {
 		w->p = later;
 		return 0;
 	}
-	w->later = later;
-	return point_find(
-		&w->v, stack,
-		arena_printf(w->c->a, "%llu", (unsigned long long)good->number),
-		&w->p, e);
+	w->p = point_for_rollback(&w->v, stack);
+	w->later = later != w->p ? later : NULL;
+	return w->p != NULL
+		       ? 0
+		       : point_find(
+				 &w->v, stack,
+				 arena_printf(w->c->a, "%llu",
+					      (unsigned long long)good->number),
+				 &w->p, e);
 }
 
 /* The specifications have to pass now, and again at the commit. */

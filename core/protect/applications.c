@@ -360,11 +360,11 @@ describe(struct tally x, const char *stack)
 		history_entries(v->state, stack, &v->arena);
 	const struct stack_entry *last =
 		history.count > 0 ? history.v[history.count - 1] : NULL;
-	struct application ret = { stack, .revision = last != NULL
-							      ? last->number
-							      : 0 };
+	struct application ret = { .name = stack };
 	struct strings names = { 0 };
 
+	if (last != NULL)
+		ret.revision = history.v[rollback_last_change(history)]->number;
 	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
 		*array_push(&names, &v->arena) = s->spec.name;
 	sort(&names);

@@ -215,7 +215,7 @@ static void
 keep(struct stack_work *w, const struct service *s)
 {
 	const uint64_t failing = control_count_failing(w->c->env->state, s);
-	struct stack_field retry = { "Tasks", "failed", "started again" };
+	struct stack_field retry = { FIELD_TASKS, "failed", "started again" };
 	struct service *next;
 
 	if (failing == 0 || s->stopped_at != 0 ||

@@ -175,7 +175,7 @@ note_resumed(struct stack_work *w, const struct service *from, struct diff *d)
 {
 	note_field(w,
 		   (struct stack_field){
-			   "UpdateStatus.State",
+			   FIELD_UPDATE_STATE,
 			   enum_name(&update_state_names,
 				     from->update_status->state),
 			   enum_name(&update_state_names, UPDATE_UPDATING) },
@@ -210,7 +210,7 @@ note_change(struct stack_work *w, const struct service *from,
 		note_resumed(w, from, &d);
 	} else if (failing > 0) {
 		note_field(w,
-			   (struct stack_field){ "Tasks", "failed",
+			   (struct stack_field){ FIELD_TASKS, "failed",
 						 "started again" },
 			   &d);
 	} else if (!runs) {
@@ -218,7 +218,8 @@ note_change(struct stack_work *w, const struct service *from,
 		return;
 	} else if (job_run_of(w->c->env->state, from) != JOB_GIVEN_UP) {
 		/* Without a field, clients say that the last run failed. */
-		note_field(w, (struct stack_field){ "Run", "", "requested" },
+		note_field(w,
+			   (struct stack_field){ FIELD_RUN, "", "requested" },
 			   &d);
 	}
 	if (noted == NULL)

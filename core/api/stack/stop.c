@@ -369,7 +369,8 @@ start_deployed(struct stack_work *w)
 		edit_service(&w->c->ret->tx, s)->stopped_at = 0;
 		x->action = STACK_UPDATE;
 		*array_add(&x->fields, w->c->a) =
-			(struct stack_field){ "Tasks", "stopped", "started" };
+			(struct stack_field){ FIELD_TASKS, "stopped",
+					      "started" };
 	}
 }
 

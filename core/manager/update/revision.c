@@ -53,6 +53,15 @@ revision_same_tasks(const struct revision *x, const struct revision *y)
 }
 
 bool
+revision_same_version(const struct revision *x, const struct revision *y)
+{
+	struct revision restarted = *x;
+
+	restarted.spec.task.force_update = y->spec.task.force_update;
+	return revision_same_tasks(&restarted, y);
+}
+
+bool
 revision_made(const struct revision *r, const struct task *t)
 {
 	return t->spec_version == r->spec_version ||

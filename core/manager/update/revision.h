@@ -15,6 +15,8 @@ struct revision *revision_copy(const struct revision *r, struct arena *a);
 
 /* Returns whether both would make the same tasks. */
 bool revision_same_tasks(const struct revision *x, const struct revision *y);
+/* The same, but a forced restart is no difference. */
+bool revision_same_version(const struct revision *x, const struct revision *y);
 /* Returns whether t matches the version r. */
 bool revision_made(const struct revision *r, const struct task *t);
 

@@ -110,7 +110,10 @@ print_entry(struct cli *cli, const struct parsed *p, const char *stack,
 	if (flag_given(p, "format"))
 		return print_as(cli, flag_str(p, "format"), &x);
 	time_format(x.head.created_at / NS_PER_S * NS_PER_S, when);
-	put_line(cli, "Kind:", enum_name(&entry_kind_names, x.kind));
+	put_line(cli, "Kind:",
+		 x.event != ENTRY_REVISES
+			 ? enum_name(&entry_event_names, x.event)
+			 : enum_name(&entry_kind_names, x.kind));
 	put_line(cli, "Time:", when);
 	put_line(cli, "Author:", x.author);
 	put_line(cli, "Message:", x.message);
@@ -130,7 +133,19 @@ print_entry(struct cli *cli, const struct parsed *p, const char *stack,
 
 /* ---- the list ------------------------------------------------------------ */
 
-enum { NUMBER, CREATED, AGO, AUTHOR, KIND, RESULT, MESSAGE, SHOWN, REASON };
+enum {
+	NUMBER,
+	CREATED,
+	AGO,
+	AUTHOR,
+	KIND,
+	RESULT,
+	MESSAGE,
+	SHOWN,
+	REASON,
+	EVENT,
+	ROLLBACK_TO
+};
 
 static const struct column columns[] = {
 	[NUMBER] = { "Number", "NUMBER", NULL, 0 },
@@ -142,6 +157,8 @@ static const struct column columns[] = {
 	[MESSAGE] = { "Message", "MESSAGE", NULL, COLUMN_EXTRA },
 	[SHOWN] = { "", "MESSAGE", NULL, COLUMN_SHOWN },
 	[REASON] = { "Reason", "REASON", NULL, COLUMN_EXTRA },
+	[EVENT] = { "Event", "EVENT", NULL, COLUMN_EXTRA },
+	[ROLLBACK_TO] = { "RollbackTo", "ROLLBACK TO", NULL, COLUMN_EXTRA },
 };
 
 /* An entry without a message shows the objects that it has changed. */
@@ -183,7 +200,13 @@ add_entry(struct table *t, const json_t *row)
 	cell[CREATED] = tree_str(row, "CreatedAt");
 	cell[AGO] = text_ago(t->cli, tree_time(row, "CreatedAt"));
 	cell[AUTHOR] = tree_str(row, "Author");
-	cell[KIND] = tree_str(row, "Kind");
+	cell[KIND] = str_or(tree_str(row, "Event"), tree_str(row, "Kind"));
+	cell[EVENT] = tree_str(row, "Event");
+	cell[ROLLBACK_TO] =
+		tree_get(row, "RollbackTo") != NULL
+			? arena_printf(&t->cli->arena, "%lld",
+				       (long long)tree_i64(row, "RollbackTo"))
+			: "";
 	cell[RESULT] = tree_str(row, is_pending ? "Phase" : "Result");
 	cell[MESSAGE] = tree_str(row, "Message");
 	cell[SHOWN] = summary_of(row, &t->cli->arena);

@@ -1,9 +1,13 @@
 """Every change of a stack is an entry of its history."""
 import json
 
+import releases
 from cluster import Cluster
-from node import Background, check, check_in, long, wait_for
+from data import IMAGE
+from node import Background, check, check_in, long, real_timeouts, wait_for
 from shop import Shop, service
+from test_up import service as project_service
+from test_up import sh, shop, write
 
 
 def test_a_stack_returns_to_any_entry_whichever_client_made_it():
@@ -57,3 +61,52 @@ def test_a_leaked_secret_does_not_come_back():
         s.m.swarm("secret", "update", "--forget", "shop_key")
         s.m.swarm("stack", "rollback", "--to", "1", "--accept", "value:shop_key", "shop")
         check(s.sh("shop_web", "cat /run/secrets/key") == "fresh", "it was not forgotten")
+
+
+def release_with_job(p, version):
+    write(p, job={"image": IMAGE, "entrypoint": ["true"]},
+          db=project_service("./data:/d", environment={"V": version}, depends_on={
+              "job": {"condition": "service_completed_successfully"}}))
+    p.swarm("compose", "up", "-d")
+
+
+def damage_with_release(p):
+    release_with_job(p, "good")
+    sh(p, "db", "echo orders >/d/rows")
+    release_with_job(p, "bad")
+    sh(p, "db", "echo damaged >/d/rows")
+
+
+def expect_way_back(p, history):
+    check(p.swarm("stack", "history", "--format", "{{.Kind}}>{{.RollbackTo}}").split() == history,
+          p.swarm("stack", "history"))
+    p.swarm("rollback", "--with-data")
+    check(sh(p, "db", "echo $V; cat /d/rows") == "good\norders", "the bad release stays")
+
+
+@long
+def test_a_rollback_skips_reruns_restarts_and_scalings():
+    with Cluster(1) as c:
+        p = shop(c)
+        damage_with_release(p)
+        p.swarm("compose", "up", "-d")
+        p.swarm("compose", "up", "-d", "--force-recreate", "db")
+        p.swarm("compose", "stop")
+        p.swarm("compose", "up", "-d")
+        check(p.swarm("stack", "point", "ls", "-q").split() == ["1.1"], "an event has a point")
+        expect_way_back(p, ["deploy>", "deploy>1", "rerun>", "restart>", "restart>"])
+
+
+@long
+@real_timeouts
+def test_a_rollback_skips_the_reruns_that_the_last_release_stored():
+    with Cluster() as c:
+        m = releases.cluster(c, [releases.LAST])
+        p = shop(c)
+        p.program = m.program
+        damage_with_release(p)
+        p.swarm("compose", "up", "-d")
+        releases.change(c, m)
+        p.program = m.program
+        p.swarm("compose", "up", "-d")
+        expect_way_back(p, ["deploy>", "deploy>1", "rerun>", "rerun>"])

@@ -280,3 +280,25 @@ T(a_service_rollback_does_not_undo_the_automatic_one)
 	EQ_STR(leader_version(&l, "shop_web"), "V=1");
 	leader_close(&l);
 }
+
+T(a_failed_rerun_is_not_rolled_back_and_hides_no_release)
+{
+	struct leader l;
+
+	leader_open(&l);
+	l.has_migrated = true;
+	leader_deploy(&l, SHOP(SERVER("web", "1", "need")), 30);
+	leader_deploy(&l, SHOP(SERVER("web", "2", "need")), 30);
+	l.has_migrated = false;
+	leader_deploy(&l,
+		      SHOP(MEMBER("web", AUTOMATIC "\"Recreate\":true,",
+				  CONTAINER("2", "need", ""), COMPOSE, "")),
+		      120);
+	EQ_STR(leader_history(&l), "1 succeeded, 2 succeeded, 3 failed");
+	OK(strstr(leader_entry(&l, 3)->why, "rollback") == NULL);
+	l.has_migrated = true;
+	EQ(leader_ask(&l, "POST", "/stacks/shop/rollback", NULL), 200);
+	leader_run(&l, 30);
+	EQ_STR(leader_version(&l, "shop_web"), "V=1");
+	leader_close(&l);
+}
