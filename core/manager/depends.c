@@ -234,9 +234,13 @@ update_has_failed(const struct service *s)
 	       (is_rolled_back(s) && s->previous_spec == NULL);
 }
 
+/* A task that is NEW has not been offered to the scheduler. In a new stack, it
+ * waits a moment for its network. */
 static bool
 has_trouble(const struct task *t, enum condition c)
 {
+	if (t->status.state == TASK_NEW)
+		return false;
 	if (t->status.state == TASK_COMPLETE)
 		return c != COMPLETED;
 	if (t->status.state == TASK_STARTING || t->status.state <= TASK_PENDING)
@@ -337,21 +341,53 @@ wait_for(const struct state *state, const struct service *s,
 	return NULL;
 }
 
+/* A walk along all chains of dependencies from one service. */
+struct walk {
+	const struct state *state;
+	struct strings reached; /* whole names; the first is the origin's */
+	bool is_deployment;	/* ignored_depends applies */
+	struct arena *a;
+};
+
 static const struct why *
-wait_for_all(const struct state *state, const struct service *s,
-	     bool are_optional, struct arena *a)
+wait_for_direct(struct walk *w, const struct service *s, bool are_optional)
 {
 	struct dependencies *d = mem_new(sizeof(*d));
 	const struct why *why = NULL;
 
 	(void)read_all(&s->spec, d); /* invalid parts have no effect */
 	for (size_t i = 0; i < d->count && why == NULL; i++) {
+		const char *name = whole_name(s, &d->v[i], w->a);
+
+		if (w->is_deployment && strings_has(&s->ignored_depends, name))
+			continue;
 		d->v[i].optional |= are_optional;
-		if (are_optional || !strings_has(&s->ignored_depends,
-						 whole_name(s, &d->v[i], a)))
-			why = wait_for(state, s, &d->v[i], a);
+		why = wait_for(w->state, s, &d->v[i], w->a);
+		strings_add(&w->reached, w->a, name);
 	}
 	mem_free(d);
+	return why;
+}
+
+/* A dependency that is unchanged or has completed does not wait for its own
+ * dependencies, so s does that. They count as optional: a service that runs
+ * without them shows that it can. */
+static const struct why *
+wait_for_all(const struct state *state, const struct service *s,
+	     bool are_optional, struct arena *a)
+{
+	struct walk w = { state, .is_deployment = !are_optional, .a = a };
+	const struct why *why;
+
+	strings_add(&w.reached, a, s->spec.name);
+	why = wait_for_direct(&w, s, are_optional);
+	for (uint32_t i = 1; i < w.reached.count && why == NULL; i++) {
+		const struct service *next =
+			state_named(state, OBJECT_SERVICE, w.reached.v[i]);
+
+		if (next != NULL && next->stopped_at == 0)
+			why = wait_for_direct(&w, next, true);
+	}
 	return why;
 }
 

@@ -4,7 +4,8 @@
  *
  * A condition applies to the version of the dependency that is being deployed.
  * If that version replaces a working one, its update must have succeeded. An
- * optional dependency is waited for until it fails.
+ * optional dependency is waited for until it fails, and so is each indirect
+ * one.
  *
  * A condition holds back only tasks that have not been placed yet. If a
  * dependency fails later, running tasks continue.

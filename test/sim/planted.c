@@ -78,9 +78,10 @@ __wrap_raft_propose(struct raft *r, const void *data, size_t len,
 	if (world->plan.refuse_large && chance(world, 10))
 		return -ENOBUFS;
 	/* One receiver with its notices may be larger, and so may a point, or
-	 * the cluster with the DNS state of a hundred hosts. */
+	 * the cluster with the DNS state of a hundred hosts, or the deployment
+	 * of a graph. */
 	if (world->plan.refuse_large && len > max &&
-	    !sim_has(world, WITH_RECEIVERS) &&
+	    !sim_has(world, WITH_RECEIVERS) && world->graph == NULL &&
 	    !((sim_has(world, WITH_POINTS) || world->dns_zone != NULL) &&
 	      world->calm))
 		return -EFBIG;

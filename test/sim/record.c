@@ -136,6 +136,7 @@ note_task(struct host *h, struct container *c, const struct task *t)
 	if (str_starts(str_or(t->service_name, ""), RECORD_STACK "_")) {
 		c->conduct = (enum conduct)deploy_variable(&t->spec, 'K');
 		upgrade_note_task(c, t);
+		graph_note_task(c, t);
 	}
 }
 
@@ -345,6 +346,8 @@ trial(struct world *w)
 		upgrade_trial(w);
 	if (!w->failed && admin_leader(w) != NULL)
 		site_trial(w);
+	if (!w->failed && admin_leader(w) != NULL)
+		graph_trial(w);
 }
 
 static void

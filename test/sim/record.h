@@ -29,4 +29,11 @@ void site_trial(struct world *w);
 /* During that trial, sends the samples of h's proxy, and adds them to r. */
 void site_sample(struct host *h, struct arena *a, struct proxy_report *r);
 
+/* ---- deploy/graph.c ------------------------------------------------------ */
+
+void graph_trial(struct world *w);
+void graph_note_task(struct container *c, const struct task *t);
+/* Checks the order, and decides when the container is healthy, or exits. */
+void graph_begin_run(struct world *w, struct container *c);
+
 #endif

@@ -403,6 +403,7 @@ begin_run(struct host *h, struct container *c)
 	if (c->conduct == CONDUCT_COMPLETES || c->conduct == CONDUCT_EXITS)
 		c->exit_us = h->w->us + dice(h->w, 800 * US_PER_MS);
 	upgrade_begin_run(h->w, c);
+	graph_begin_run(h->w, c);
 	data_begin_run(h, c);
 }
 

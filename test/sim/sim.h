@@ -119,6 +119,8 @@ struct container {
 	uint64_t ready_us, listens_us;
 	int upgrade_role; /* 0: it has none */
 	uint64_t upgrade_version;
+	int graph_vertex; /* see deploy/graph.c; from 1, or 0 */
+	uint64_t graph_version;
 	char content[32]; /* of its secret; "": none */
 	char address[24];
 	char overlay[24]; /* on its first overlay network; "": none */
@@ -338,6 +340,7 @@ struct world {
 	struct data *data;  /* NULL: the cluster has none */
 	struct site *site;  /* deploy/site.c; or NULL */
 	struct upgrade *upgrade; /* deploy/upgrade.c; or NULL */
+	struct graph *graph;	 /* deploy/graph.c; or NULL */
 	struct deploys *deploys; /* NULL: no user deploys versions */
 	uint64_t seen_entry; /* deploy_check_entry() has had the log up to here
 			      */
