@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/model/stack/behavior.h"
+#include "core/model/stack/origin.h"
 
 void
 probe_order(struct agent *a, struct local_task *lt)
@@ -66,6 +67,9 @@ unhealthy(struct agent *a, struct local_task *lt)
 	char complaint[HEALTH_COMPLAINT_MAX];
 	char why[HEALTH_COMPLAINT_MAX + 20];
 
+	if (lt->r.status.state == TASK_RUNNING &&
+	    origin_survives_bad_health(lt->task))
+		return;
 	health_log_complaint(&lt->health_log, complaint);
 	if (!may_start_slowly(lt)) {
 		lt->r.complaint = arena_strdup(&lt->arena, complaint);

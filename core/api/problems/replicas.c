@@ -16,6 +16,7 @@
 #include "core/manager/verdict/survey.h"
 #include "core/model/naming.h"
 #include "core/model/run.h"
+#include "core/model/stack/origin.h"
 #include "core/model/status.h"
 
 /* How long a slot may be without a running task: if no node takes the task, or
@@ -34,6 +35,7 @@ enum shortfall {
 	SHORTFALL_NONE,
 	SHORTFALL_OUTDATED, /* a task runs, but its successor finds no node */
 	SHORTFALL_WAITS,
+	SHORTFALL_UNHEALTHY, /* the task is left running */
 	SHORTFALL_FAILS,
 	SHORTFALL_GIVEN_UP,
 };
@@ -234,6 +236,11 @@ judge(const struct search *s, const struct service *service,
 		return judge_successor(s, service, h);
 	if (!task_is_wanted(t))
 		return judge_ended(s, service, h);
+	if (state_task_runs(s->env->state, t) &&
+	    str_eq(t->status.health, "unhealthy") &&
+	    origin_survives_bad_health(t))
+		return (struct finding){ SHORTFALL_UNHEALTHY, t,
+					 .since = reported_at(t) };
 	if (runs_steadily(s, t) || is_resting(h) ||
 	    state_task_is_lost(s->env->state, t))
 		return (struct finding){ 0 };
@@ -404,6 +411,12 @@ cause_of(const struct search *s, const struct finding *v)
 	const struct task *t = v->task;
 	const char *what = "keeps failing";
 
+	if (v->shortfall == SHORTFALL_UNHEALTHY)
+		return arena_printf(s->a,
+				    "%s is unhealthy, and is left running "
+				    "because its restart policy might not "
+				    "replace it",
+				    problem_task_name(s, t));
 	if (v->shortfall == SHORTFALL_GIVEN_UP && is_to_be_replaced(t))
 		return arena_printf(
 			s->a,

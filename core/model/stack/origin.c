@@ -29,6 +29,16 @@ origin_is_shared(const struct task *t, const struct task *other)
 }
 
 bool
+origin_survives_bad_health(const struct task *t)
+{
+	const struct restart_policy *r = t->spec.restart;
+
+	return r != NULL &&
+	       (r->condition == RESTART_NONE || r->max_attempts.v > 0) &&
+	       behavior_has(&t->service_labels, BEHAVIOR_FOLLOWS_RESTART_KEY);
+}
+
+bool
 origin_restarts_quickly(const struct task *t)
 {
 	return !str_empty(t->service_id) && t->job_iteration == NULL &&

@@ -25,6 +25,11 @@ const char *origin_of(const struct task *t);
 /* Returns whether other is another task of the container that t continues. */
 bool origin_is_shared(const struct task *t, const struct task *other);
 
+/* Returns whether t keeps running while it is unhealthy. Compose stops no
+ * container for its health, so the cluster does that only if it is certain to
+ * start the container again. */
+bool origin_survives_bad_health(const struct task *t);
+
 /* Returns whether t is restarted with Docker's delays for a container. */
 bool origin_restarts_quickly(const struct task *t);
 /* Returns Docker's delay before a restart. last_ns is the previous delay, or 0;

@@ -2,6 +2,7 @@
  * agent_test.c - the life cycle of a task on a node, from assignment to
  * removal.
  */
+#include "core/model/compose_names.h"
 #include "test/unit/core/agent/host.h"
 
 T(a_task_is_prepared_started_and_run)
@@ -596,6 +597,48 @@ T(a_paused_container_is_resumed_to_be_stopped)
 	exits(&h, "t1", 143);
 	OK(agent_look(h.a, "t1", &l) && !l.frozen);
 	fini(&h);
+}
+
+T(compose_mode_stops_an_unhealthy_task_only_to_replace_it)
+{
+	static const struct {
+		const char *mode;
+		struct restart_policy policy;
+		bool is_stopped;
+	} rows[] = {
+		{ "compose", { .condition = RESTART_NONE }, false },
+		{ "compose",
+		  { .condition = RESTART_ON_FAILURE,
+		    .max_attempts = { .set = true, .v = 2 } },
+		  false },
+		{ "compose", { .condition = RESTART_ON_FAILURE }, true },
+		{ NULL, { .condition = RESTART_NONE }, true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct host h;
+		struct arena *a;
+
+		init(&h);
+		h.task = checked_task();
+		a = object_arena(h.task);
+		h.task->service_labels =
+			kvs_with(&h.task->service_labels, a,
+				 STACK_MEANING_LABEL, rows[i].mode);
+		h.task->spec.restart =
+			arena_dup(a, &rows[i].policy, sizeof(rows[i].policy));
+		run(&h, h.task);
+		probe_result(&h, 0);
+		probe_result(&h, 1);
+		probe_result(&h, 1);
+		EQ(order(&h, RUNNER_STOP) != NULL, rows[i].is_stopped);
+		EQ_STR(status(&h)->health, "unhealthy");
+		if (!rows[i].is_stopped) {
+			probe_result(&h, 0);
+			EQ_STR(status(&h)->health, "healthy");
+		}
+		fini(&h);
+	}
 }
 
 T(an_unhealthy_task_that_exits_with_0_has_failed)
