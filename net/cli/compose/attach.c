@@ -191,13 +191,21 @@ note_exits(struct attachment *t, const struct replicas *all, bool is_stopped)
 	mem_free(tasks);
 }
 
+/* As in Compose, the dependencies of the named services keep running. */
+static const struct strings *
+awaited_services(const struct attachment *t)
+{
+	return t->u->v.named.count > 0 ? &t->u->v.named : &t->u->chosen;
+}
+
 static bool
 is_still_active(const struct attachment *t, const struct replica *r)
 {
 	const bool has_crashed =
 		str_eq(tree_str(r->task, "Status.State"), "failed");
 
-	if (r->is_one_off || strings_has(&t->exited, r->service))
+	if (r->is_one_off || !strings_has(awaited_services(t), r->service) ||
+	    strings_has(&t->exited, r->service))
 		return false;
 	if (!str_eq(r->state, "exited"))
 		return true;
@@ -277,11 +285,15 @@ watch(struct attachment *t, bool is_deployed, int *status)
 }
 
 static int
-stop_all(struct attachment *t)
+stop_all(struct attachment *t, bool is_interrupted)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
 	struct verb *v = &t->u->v;
-	const struct strings names = verb_among(v, &t->u->chosen, &v->present);
+	const struct strings names = verb_among(v,
+						is_interrupted || t->is_aborted
+							? &t->u->chosen
+							: awaited_services(t),
+						&v->present);
 	const int rc = verb_control(v, VERB_STOP, &names);
 
 	t->wait.kept = (struct arena){ 0 };
@@ -321,7 +333,7 @@ attach_deploy(struct up *u, int (*deploy)(struct up *u))
 	while (sigtimedwait(&stops, NULL, &(struct timespec){ 0 }) > 0)
 		continue;
 	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (is_to_stop && stop_all(&t) != CLI_OK)
+	if (is_to_stop && stop_all(&t, rc == CLI_INTERRUPTED) != CLI_OK)
 		rc = CLI_FAILED;
 	follower_end(&f);
 	return t.status > 0 ? t.status : rc;
