@@ -16,6 +16,7 @@
 #include "core/model/naming.h"
 #include "core/model/status.h"
 #include "core/model/text.h"
+#include "core/protocol/stack.h"
 
 /* The task's client may still ask for its exit status. */
 #define ASKED_NS (10 * NS_PER_S)
@@ -230,6 +231,7 @@ control_one_off_add(struct control *c, struct service_spec *spec,
 					 .for_run = true };
 	struct one_off_answer answer = { .warnings = *warnings };
 	owned(buf_fini) struct buf text = { 0 };
+	const char *needs = kvs_get(&spec->labels, STACK_DEPENDS_LABEL);
 	struct one_off_options o;
 	struct task from;
 
@@ -248,6 +250,8 @@ control_one_off_add(struct control *c, struct service_spec *spec,
 	from.service_name = spec->name;
 	from.service_labels =
 		kvs_with(&spec->labels, c->a, LABEL_PROJECT_NODE, home);
+	from.service_labels = kvs_with(&from.service_labels, c->a,
+				       STACK_DEPENDS_LABEL, needs);
 	from.pin = pin;
 	answer.id = standalone_add(c, spec, &from);
 	if (answer.id == NULL)

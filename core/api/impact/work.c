@@ -106,6 +106,19 @@ is_job(struct assessment *w, const struct service *s)
 	return s->job != NULL || depends_is_awaited(w->v.state, s, w->a);
 }
 
+/* The task's service may not be deployed, as when it is in a profile. */
+static bool
+one_off_needs(struct assessment *w, const struct task *t,
+	      const struct service *other)
+{
+	const struct service undeployed = { .spec.labels = t->service_labels };
+
+	return needs(w,
+		     state_named(w->v.state, OBJECT_SERVICE, t->service_name)
+			     ?: &undeployed,
+		     other);
+}
+
 /* A shell on a terminal may stay open for days, so no change waits for it. */
 static void
 add_one_offs(struct assessment *w, const struct service *s)
@@ -125,10 +138,7 @@ add_one_offs(struct assessment *w, const struct service *s)
 					"and this change would stop it",
 					t->name);
 		} else if (t->status.state == TASK_RUNNING &&
-			   needs(w,
-				 state_named(w->v.state, OBJECT_SERVICE,
-					     t->service_name),
-				 s)) {
+			   one_off_needs(w, t, s)) {
 			impact_add(w,
 				   t->spec.container->tty ? IMPACT_REPORTED
 							  : verdict_for(w, s),

@@ -68,6 +68,34 @@ T(a_queued_deployment_needs_neither_its_client_nor_its_leader)
 	leader_close(&l);
 }
 
+T(it_waits_for_a_one_off_task_of_a_service_that_is_not_deployed)
+{
+	const char *migration = "{\"Name\":\"shop_migrate\",\"Labels\":{" AFTER(
+		"db",
+		"service_started") "\"" STACK_LABEL
+				   "\":\"shop\"},\"TaskTemplate\":{" CONTAINER(
+					   "1", "work", "") "}}";
+	struct leader l;
+
+	leader_open(&l);
+	leader_deploy(
+		&l,
+		SHOP(SERVER("db", "1", "work") "," SERVER("web", "1", "work")),
+		30);
+	EQ(leader_ask(&l, "POST", "/tasks/create?one-off=true", migration),
+	   201);
+	leader_run(&l, 2);
+	EQ(leader_ask(&l, "POST", DEPLOY,
+		      SHOP(SERVER("db", "1", "work") "," SERVER("web", "2",
+								"work"))),
+	   200);
+	EQ(leader_ask(&l, "POST", DEPLOY,
+		      SHOP(SERVER("db", "2", "work") "," SERVER("web", "2",
+								"work"))),
+	   202);
+	leader_close(&l);
+}
+
 T(an_earlier_client_is_asked_to_ask_again)
 {
 	struct leader l;
