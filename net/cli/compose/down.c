@@ -38,15 +38,20 @@ remove_each(struct verb *v, const struct strings *names)
 	return CLI_OK;
 }
 
-/* A deployer could not create them again, except in a preview. */
 static bool
-may_remove(struct verb *v)
+is_preview_or_down(const struct verb *v)
 {
 	const struct service_list *all = &v->files.in.project->deployed;
 
 	return all->count == 0 ||
-	       kvs_get(&all->v[0].spec.labels, LABEL_PREVIEW) != NULL ||
-	       !verb_is_deployer(v);
+	       kvs_get(&all->v[0].spec.labels, LABEL_PREVIEW) != NULL;
+}
+
+/* A deployer could not create them again, except in a preview. */
+static bool
+may_remove(struct verb *v)
+{
+	return is_preview_or_down(v) || !verb_is_deployer(v);
 }
 
 static int
@@ -165,6 +170,29 @@ delete_volumes(struct verb *v, const struct project_volumes *all,
 	return rc;
 }
 
+/* A preview has volumes in place of the project's directories, too. They only
+ * hold copies, and would give the next preview of this name outdated data. */
+static int
+delete_copies(struct verb *v)
+{
+	struct arena *a = &v->cli->arena;
+	const char *path =
+		arena_printf(a, "/stacks/%s", cli_escape(v->cli, v->name));
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_answer answer = { 0 };
+	int r = cli_ask(
+		v->cli, "DELETE",
+		cli_path(v->cli, path, &(struct params){ .volumes = true }),
+		NULL, &body, &v->e);
+
+	r = r ?: stack_read_answer(v->cli, &body, &answer, &v->e);
+	for (uint32_t i = 0; i < answer.changes.count; i++)
+		cli_put(v->cli->err, arena_printf(a, "Deleting %s %s\n",
+						  answer.changes.v[i].type,
+						  answer.changes.v[i].name));
+	return r < 0 && r != -ENOENT ? verb_fail(v) : CLI_OK;
+}
+
 int
 down_anonymous_volumes(struct verb *v, const struct strings *services)
 {
@@ -279,7 +307,7 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	owned(verb_fini) struct verb v = { 0 };
 	struct project_volumes volumes = { 0 };
 	struct strings meant, present;
-	bool is_whole;
+	bool is_whole, may_be_preview;
 	int rc;
 
 	if (verb_open(&v, cli, p, p->args) < 0 || verb_check_project(&v) < 0 ||
@@ -289,6 +317,7 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	if (flag_given(p, "rmi") && v.files.doc == NULL)
 		return cli_fail(cli, "--rmi needs the compose file: add -f");
 	verb_show_progress(&v);
+	may_be_preview = is_preview_or_down(&v);
 	meant = choose_services(&v);
 	present = verb_among(&v, &v.present, &meant);
 	is_whole = present.count == v.present.count &&
@@ -301,6 +330,9 @@ cmd_down(struct cli *cli, const struct parsed *p)
 	rc = is_whole ? down_project(&v) : down_services(&v, &present);
 	if (rc == CLI_OK)
 		rc = delete_volumes(&v, &volumes, &meant, true);
+	if (rc == CLI_OK && is_whole && flag_bool(p, "volumes") &&
+	    may_be_preview && !v.is_dry)
+		rc = delete_copies(&v);
 	if (rc == CLI_OK && flag_given(p, "rmi"))
 		remove_images(&v, &meant, str_eq(flag_str(p, "rmi"), "all"));
 	return rc;

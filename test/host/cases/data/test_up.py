@@ -248,6 +248,23 @@ def test_a_deployer_ships_and_previews_a_project_with_paths():
         ci.ssh("status -p bank", 1)
 
 
+@long
+def test_down_with_volumes_deletes_the_directories_of_a_preview_only():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, db=service("./data:/d"))
+        p.swarm("compose", "up", "-d")
+        for day, downs in ("monday", [["-v"]]), ("tuesday", [[], ["-v"]]), ("friday", []):
+            sh(p, "db", f"echo {day} >/d/rows")
+            p.stack("deploy", "--data-from", "shop", "trial")
+            check(c.hosts[0].swarm("exec", "trial_db", "cat", "/d/rows") == day + "\n", "it is outdated")
+            for flags in downs:
+                p.swarm("compose", "-p", "trial", "down", *flags)
+        for flags in ["down", "-v"], ["down", "-v"], ["up", "-d"]:
+            p.swarm("compose", *flags)
+        check(sh(p, "db", "cat /d/rows") == "friday", "a real project has lost its directory")
+
+
 def test_a_preview_says_that_it_gets_the_variables_of_production():
     project = tar({".env": "KEY=live", "test.env": "KEY=test", "compose.yaml": json.dumps({
         "x-swarm-meaning": "compose", "volumes": {"data": {}},
