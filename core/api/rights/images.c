@@ -207,7 +207,13 @@ image_check_pull(const struct holder *h, const char *image, struct err *e)
 	state_each (struct load_record, l, h->state, OBJECT_LOAD)
 		if (why == NULL && l->state != LOAD_REMOVED &&
 		    str_eq(l->name, tag))
-			why = "an uploaded image has that tag";
+			return err_set(
+				e, -EACCES,
+				"%s is a deployer, and may not pull this "
+				"image, because an uploaded image has that "
+				"tag: its uploader can withdraw it with "
+				"\"swarm image rm %s\"",
+				h->user->name, image);
 	if (why == NULL)
 		return 0;
 	return err_set(e, -EACCES,

@@ -88,7 +88,7 @@ is_current(struct verb *v, const char *service)
 	    str_eq(kvs_get(&old->labels, STACK_IMAGE_LABEL), c.image))
 		q.expected = image_digest(spec_image(old), NULL);
 	s.labels = kvs_with(&s.labels, &v->cli->arena, STACK_LABEL, v->name);
-	return image_pin(v->cli, &q, &ignored) == 0 &&
+	return image_pin(v->cli, &q, &ignored) == 0 && !q.is_recorded &&
 	       (q.expected == NULL ||
 		str_eq(image_digest(c.image, NULL), q.expected));
 }

@@ -165,6 +165,8 @@ def test_compose_up_drops_a_hotfix_whose_tag_was_removed_or_pulled():
             ci.ssh("image load", stdin=image(name, "hotfix"))
             ci.deploy(shop)
             check(runs() != pulled, "the hotfix is not deployed")
+            check_in(f"swarm image rm {name}", ci.ssh("compose -p shop --project-archive - pull", 1,
+                                                      tar({"compose.yaml": json.dumps(shop)})))
             withdraw()
             ci.deploy(shop)
             check(runs() == pulled, "the hotfix stays")
