@@ -242,6 +242,7 @@ void status_set(struct agent *a, struct local_task *lt, enum task_state state,
 void status_shutdown(struct agent *a, struct local_task *lt, enum reason r);
 void status_container(struct local_task *lt);
 void status_health(struct agent *a, struct local_task *lt);
+void status_oom(struct agent *a, struct local_task *lt);
 /* Makes the first probes of a started task more frequent, if that is due. */
 void status_hurry_health(struct agent *a, struct local_task *lt);
 /* Reports which image an unpinned task resolved to; see

@@ -46,11 +46,14 @@ agent_remote_event(const struct agent *a, const struct task *before,
 	bool ran = container_of_remote(a, before, arena, &was);
 	bool runs = container_of_remote(a, after, arena, &is);
 
-	if (ran == runs)
+	if (ran == runs &&
+	    (!runs || before->status.oom_at == after->status.oom_at))
 		return false;
 	*ret = (struct api_event){ .type = "container",
-				   .action = runs ? "start" : "die" };
-	if (ran && after != NULL && after->status.container != NULL)
+				   .action = !runs ? "die"
+					     : ran ? "oom"
+						   : "start" };
+	if (!runs && after != NULL && after->status.container != NULL)
 		api_event_put(
 			ret, arena, "exitCode",
 			arena_printf(

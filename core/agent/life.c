@@ -679,6 +679,7 @@ life_report(struct agent *a, struct local_task *lt,
 	case RUNNER_OOM:
 		event_emit(a, lt, "oom");
 		lt->oom_reported = true;
+		status_oom(a, lt);
 		break;
 	case RUNNER_LEASED:
 		lt->leased_ms = r->lease_ms;

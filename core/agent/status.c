@@ -1,6 +1,7 @@
 /* status.c - the task status that is reported to the managers: its state, its
  * health, and why it ended. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/agent/agent_impl.h"
@@ -15,6 +16,7 @@
 #include "core/protocol/host_check.h"
 #include "core/protocol/stack.h"
 
+#define OOM_REPORT_NS (10 * NS_PER_S)
 /* Exit status of a shell, and of our init, for a missing command (POSIX). */
 #define EXIT_NOT_FOUND 127
 
@@ -77,6 +79,17 @@ status_health(struct agent *a, struct local_task *lt)
 	lt->r.status.health = name;
 	lt->row_dirty = lt->status_dirty = true;
 	event_emit_health(a, lt);
+}
+
+/* Each new status is a write to the cluster's state, so most kills of a burst
+ * are left out. */
+void
+status_oom(struct agent *a, struct local_task *lt)
+{
+	if (llabs(a->now.wall_ns - lt->r.status.oom_at) < OOM_REPORT_NS)
+		return;
+	lt->r.status.oom_at = a->now.wall_ns;
+	lt->row_dirty = lt->status_dirty = true;
 }
 
 /* Returns whether both name the same repository. */

@@ -181,6 +181,7 @@ struct service {
 	/* internal: a plain service whose tasks end like those of a job; see
 	 * struct stack_service */
 	bool is_step;
+	bool has_implied_policy;	/* internal; see struct stack_service */
 	struct strings ignored_depends; /* internal: until the spec changes */
 	const char *origin; /* as in struct stack, at its last change */
 	/* internal: the grace period that a user gave the tasks which existed
@@ -273,6 +274,8 @@ struct task_status {
 	bool is_unproved;
 	const char *hostname; /* the task's, if its node has applied it */
 	int64_t listened_at;  /* 0: not seen yet; see core/agent/listen.c */
+	/* When a process of the running task was last killed for memory. */
+	int64_t oom_at;
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -413,6 +416,7 @@ struct task {
 	 * core/manager/homes/rescue.h. 0: never. */
 	int64_t rescued_at;
 	const char *unnamed_key; /* its service's */
+	bool has_implied_policy; /* its service's */
 	bool follows_outage;	 /* see depends_wait_after_outage() */
 	/* paths; the task fails if one is missing */
 	struct strings needs_unnamed;

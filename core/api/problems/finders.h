@@ -56,6 +56,8 @@ find_fn find_disk_full, find_disk_nearly_full, find_node_not_renewed;
 find_fn find_host_cloned;
 /* replicas.c */
 find_fn find_too_few_replicas, find_job_failed, find_update_stuck;
+/* memory.c */
+find_fn find_out_of_memory;
 /* runs.c; the second is a part of find_job_failed(), for jobs with runs */
 find_fn find_job_missed;
 bool find_run_failed(const struct search *s, const struct service *service,

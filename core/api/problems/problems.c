@@ -73,6 +73,7 @@ static const struct finder finders[] = {
 	{ 336, "route-unencrypted", OBJECT_SERVICE, find_route_unencrypted },
 	{ 340, "node-not-renewed", OBJECT_NODE, find_node_not_renewed },
 	{ 350, "job-failed", OBJECT_SERVICE, find_job_failed },
+	{ 355, "out-of-memory", OBJECT_SERVICE, find_out_of_memory },
 	{ 360, "job-missed", OBJECT_SERVICE, find_job_missed },
 	{ 370, "standby-missing", OBJECT_VOLUME, find_standby_missing },
 	{ 380, "standby-too-old", OBJECT_VOLUME, find_standby_old },

@@ -13,6 +13,7 @@ const HEADLINES = { // other kinds are shown by their names
 	'update-rolled-back': 'failed to update, and was rolled back',
 	'deployment-rolled-back': 'failed to deploy, and was rolled back',
 	'job-failed': 'failed',
+	'out-of-memory': 'ran out of memory',
 	'data-failed-over': 'failed over',
 	'no-leader': 'has no leader',
 };

@@ -161,6 +161,20 @@ def test_of_services_and_jobs():
 
 
 @long
+@follows("out-of-memory")
+def test_of_a_worker_process_that_is_killed_on_another_host():
+    with Cluster(managers=1, workers=1) as c:
+        m = c.hosts[0]
+        load(c)
+        m.create("--name", "web", "--limit-memory", "32m", "--init", "--constraint",
+                 "node.role==worker", "--entrypoint", "sh", IMAGE, "-c",
+                 "while sleep 2; do dd if=/dev/zero of=/dev/null bs=200M count=1; done")
+        wait_for("it is reported", lambda: listed(m, "out-of-memory"))
+        with by_hand(m, "out-of-memory", "more memory"):
+            m.swarm("service", "update", "--limit-memory", "512m", "web")
+
+
+@long
 @follows("job-failed", "too-few-replicas", "route-broken")
 def test_of_tasks_that_fail():
     with Cluster(managers=1) as c:
