@@ -160,6 +160,8 @@ convert_services(struct convert *c)
 			&c->stack->services.v[c->stack->services.count++];
 
 		r = convert_service(c, &p, &s->spec);
+		s->has_implied_policy =
+			convert_policy_is_implied(c, &p, &s->spec.task);
 		s->rolls_back = rolls_back(c, p.d, &s->spec);
 	}
 	map_fini(&c->awaited);

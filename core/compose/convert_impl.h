@@ -122,5 +122,8 @@ void convert_note_mode(const struct convert *c);
  * job, so that a deployment waits for its result. Otherwise it is marked as a
  * step (struct stack_service). */
 void convert_migrations(struct convert *c);
+/* See has_implied_policy in struct stack_service. */
+bool convert_policy_is_implied(const struct convert *c, const struct cursor *p,
+			       const struct task_spec *t);
 
 #endif

@@ -166,6 +166,17 @@ convert_restart(const struct convert *c, const struct cursor *p,
 	return 0;
 }
 
+/* is_tried_once() decides about a job that others wait for. */
+bool
+convert_policy_is_implied(const struct convert *c, const struct cursor *p,
+			  const struct task_spec *t)
+{
+	return restart_condition_of(t) == RESTART_ON_FAILURE &&
+	       doc_get(p->d, "restart") == NULL &&
+	       doc_get(doc_get(p->d, "deploy"), "restart_policy") == NULL &&
+	       !is_awaited(c, p);
+}
+
 /* A mode cannot change, so a deployed service keeps its own if it still can:
  * with this restart policy, a task of either mode runs once. */
 enum mode

@@ -95,6 +95,7 @@ make_task(struct work *k, struct slot *slot, const struct revision *of,
 	t->service_id = arena_strdup(a, k->s->head.id);
 	t->service_name = arena_strdup(a, k->s->spec.name);
 	t->service_labels = copy_labels(&of->spec.labels, a);
+	t->has_implied_policy = k->s->has_implied_policy;
 	t->slot = slot->number;
 	t->node_id = arena_strdup(a, slot->node_id);
 	if (hostname_is_stable(&of->spec))

@@ -20,9 +20,13 @@
 #include "core/manager/node_grace.h"
 #include "core/manager/update/fallback.h"
 #include "core/manager/update/standby.h"
+#include "core/model/proxy/route.h"
 
 /* The maximum delay between restarts if the policy has no window. */
 #define DELAY_MAX_NS (60 * NS_PER_S)
+/* A program that has run for this long is taken for a worker, not a script. */
+#define SERVED_NS (60 * NS_PER_S)
+#define EXIT_BY_SIGNAL 128 /* plus the signal's number */
 
 static uint64_t
 attempts_max(const struct task_spec *s)
@@ -92,6 +96,35 @@ was_restarted(const struct task *t)
 	       task_status_is_restart(&t->status);
 }
 
+/* Returns whether anything shows that t is meant to keep running. */
+static bool
+has_served(const struct task *t)
+{
+	return t->status.listened_at != 0 || !str_empty(t->status.health) ||
+	       (t->endpoint != NULL && (t->endpoint->ports.count > 0 ||
+					routes_of(t->endpoint).count > 0)) ||
+	       restart_ran_ns(t) >= SERVED_NS ||
+	       (t->running_at != 0 && !restart_ended_on_its_own(t));
+}
+
+/* Without a policy, Compose runs a program once. A script must not repeat its
+ * side effects, so the cluster only restarts a program that has served. */
+static bool
+is_failed_script(const struct slot *slot, const struct task *t)
+{
+	const struct container_status *c = t->status.container;
+
+	if (!t->has_implied_policy || t->status.state != TASK_FAILED ||
+	    t->is_restart || t->follows_outage || t->relieves || c == NULL ||
+	    c->exit_code <= 0 || c->exit_code >= EXIT_BY_SIGNAL ||
+	    task_reason_code(t) == REASON_INTERRUPTED)
+		return false;
+	for (size_t i = 0; i < slot->count; i++)
+		if (has_served(draft_task(slot->v[i])))
+			return false;
+	return true;
+}
+
 /* The maximum number of attempts applies to tasks that end, not to those that
  * have to move to another node. No policy applies to a user's restart, nor to
  * a task that follows its data or was stopped with its service. */
@@ -108,7 +141,8 @@ restart_is_wanted(const struct slot *slot, const struct task *t)
 		return job_restarts(slot, t);
 	if (c == RESTART_NONE || !job_restarts(slot, t))
 		return false;
-	if (c == RESTART_ON_FAILURE && t->status.state == TASK_COMPLETE)
+	if (c == RESTART_ON_FAILURE &&
+	    (t->status.state == TASK_COMPLETE || is_failed_script(slot, t)))
 		return false;
 	return max == 0 || !restart_ended_on_its_own(t) ||
 	       restarts_before(slot, t) < max;

@@ -70,6 +70,8 @@ struct stack_service {
 	/* The service is not a job, but its tasks exit, and changes wait for
 	 * that. */
 	bool is_step;
+	/* The files name no restart policy: see restart_is_wanted(). */
+	bool has_implied_policy;
 	/* For a new service whose data exists already: as in struct service. */
 	struct kvs hostnames;
 	bool renews_volumes; /* see core/manager/homes/renewal.h */

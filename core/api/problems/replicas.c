@@ -148,6 +148,7 @@ is_to_be_replaced(const struct task *t)
 	const struct restart_policy *r = t->spec.restart;
 
 	return t->job_iteration == NULL &&
+	       !(t->has_implied_policy && t->status.state == TASK_FAILED) &&
 	       restart_condition_of(&t->spec) != RESTART_NONE &&
 	       (t->status.state != TASK_COMPLETE || has_failed(t)) &&
 	       (r == NULL || r->max_attempts.v == 0);

@@ -423,6 +423,7 @@ note_declarations(const struct stack_work *w, const struct stack_service *x,
 		  struct service *to)
 {
 	to->is_step = x->is_step;
+	to->has_implied_policy = x->has_implied_policy;
 	to->ignored_depends =
 		strings_copy(&x->ignored_depends, object_arena(to));
 	if (!str_empty(w->want->origin))
