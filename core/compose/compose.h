@@ -78,6 +78,8 @@ struct compose_input {
 	/* Returns the protection level for a stack without services whose files
 	 * specify none, or NULL. The callback may be NULL. */
 	const char *(*level)(void *ctx, const char *stack, struct arena *a);
+	/* Returns whether a removed stack keeps Compose mode. May be NULL. */
+	bool (*was_compose)(void *ctx, const char *stack);
 	/* Applies unless the files or the deployed stack choose a mode. 0: the
 	 * files' keys decide. */
 	enum meaning default_mode;

@@ -32,7 +32,7 @@ struct summary {
 	struct strings sites;
 	struct strings host, version, all_hosts; /* a sentence each */
 	struct strings open_ports; /* empty: no host has a public address */
-	bool passes_compose_mode;  /* of the source of a preview */
+	bool passes_compose_mode;  /* a new stack inherits that mode */
 	bool is_pending;	   /* a standby is about to be ready */
 	struct former_images former_images;
 	struct strings withdrawn_images;

@@ -12,6 +12,7 @@
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/gather.h"
 #include "core/manager/former_images.h"
+#include "core/manager/remains.h"
 #include "core/model/compose_names.h"
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
@@ -379,6 +380,18 @@ passes_compose_mode(const struct state *state, const char *source)
 					     BEHAVIOR_PASSES_MODE_TO_PREVIEWS);
 }
 
+/* A project keeps its mode as long as its data, like its level. */
+static bool
+was_in_compose_mode(const struct state *state, const char *stack)
+{
+	const struct stack_entry *e = remains_of(state, stack);
+
+	return e != NULL && e->state->services.count > 0 &&
+	       !controllers_has_stack(state, stack) &&
+	       behavior_has(&e->state->services.v[0].spec.labels,
+			    BEHAVIOR_KEEPS_MODE_AFTER_REMOVAL);
+}
+
 static void
 list_images(struct control *c, struct summary *to)
 {
@@ -409,8 +422,10 @@ summary_request(struct control *c)
 						   c->env->state, asked) };
 	struct homes_view v;
 
-	s.passes_compose_mode = !str_eq(asked, s.stack) &&
-				passes_compose_mode(c->env->state, asked);
+	s.passes_compose_mode =
+		str_eq(asked, s.stack)
+			? was_in_compose_mode(c->env->state, asked)
+			: passes_compose_mode(c->env->state, asked);
 	control_view(c->env, &v);
 	if (c->r->params.images)
 		list_images(c, &s);

@@ -178,6 +178,10 @@ load_project(struct loader *l, struct vars *v)
 	v->project = l->project->name;
 	if (before == 0)
 		before = l->in->default_mode;
+	if (before == 0 && l->in->was_compose != NULL &&
+	    !str_empty(l->project->name) &&
+	    l->in->was_compose(l->in->ctx, l->project->name))
+		before = MEANING_COMPOSE;
 	if (meaning_choose(all.v, all.count, before, l->a, &l->project->reading,
 			   l->e) < 0)
 		return -EINVAL;

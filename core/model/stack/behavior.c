@@ -179,6 +179,10 @@ static const struct behavior_row rows[BEHAVIOR_COUNT] = {
 	[BEHAVIOR_PASSES_MODE_TO_PREVIEWS] = { IN_PROTECTED_COMPOSE, "previews",
 		"the command and the file select a preview's mode",
 		"a preview is in Compose mode, like its source" },
+	[BEHAVIOR_KEEPS_MODE_AFTER_REMOVAL] = { IN_PROTECTED_COMPOSE,
+		"removed services",
+		"after a removal, the command and the file select the mode",
+		"the stack stays in Compose mode as long as its data exists" },
 };
 /* clang-format on */
 

@@ -267,6 +267,19 @@ ask_level(void *ctx, const char *stack, struct arena *a)
 		      l->source == NULL ? "true" : NULL);
 }
 
+/* For compose_input. */
+static bool
+was_compose(void *ctx, const char *stack)
+{
+	struct loading *l = ctx;
+	json_auto_t *risks = NULL;
+	struct err e;
+
+	return l->source == NULL && l->asked_rc == 0 &&
+	       ask_risks(l, stack, &risks, &e) == 0 &&
+	       json_is_true(tree_get(risks, "ComposeMode"));
+}
+
 static int
 check_asked(const struct loading *l, struct err *e)
 {
@@ -417,6 +430,7 @@ fill_input(const struct stack_options *o, struct arena *a,
 	if (!o->is_offline) {
 		in->site = look_at_site;
 		in->variables = ask_variables;
+		in->was_compose = was_compose;
 		((struct loading *)in->ctx)->is_from_docker =
 			o->from_docker != NULL;
 	}

@@ -249,6 +249,39 @@ def test_a_deployer_ships_and_previews_a_project_with_paths():
 
 
 @long
+def test_a_project_keeps_its_mode_after_down():
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        p.put("compose.yml", json.dumps({"services": {"db": service("data:/d")}, "volumes": {"data": {}}}))
+        p.swarm("compose", "up", "-d")
+        for top, is_compose in ({}, True), ({"x-swarm-meaning": "stack"}, False):
+            p.swarm("compose", "down")
+            p.put("compose.yml", json.dumps({**json.loads(p.get("compose.yml")), **top}))
+            p.stack("deploy", "shop")
+            labels = c.hosts[0].ask("GET", "/services/shop_db").json()["Spec"]["Labels"]
+            check(("swarm.meaning" in labels) == is_compose, labels)
+
+
+@long
+def test_a_script_that_fails_runs_once_and_a_server_again():
+    def fails(name, first="", **keys):
+        return {"image": IMAGE, "volumes": ["./data:/d"], "stop_grace_period": "0s", **keys,
+                "entrypoint": ["sh", "-c", f"echo run >>/d/{name}; {first} exit 1"]}
+
+    def runs(name):
+        return len(sh(p, "db", f"cat /d/{name}").split())
+
+    with Cluster(managers=1) as c:
+        p = shop(c)
+        write(p, db=service("./data:/d"), script=fails("script"), retried=fails("retried", restart="on-failure"),
+              server=fails("server", "httpd -p 8000; sleep 2;"))
+        p.swarm("compose", "up", "-d", ok=False)
+        wait_for("the others run again", lambda: min(runs("retried"), runs("server")) >= 3)
+        check(runs("script") == 1, "the script has repeated its side effects")
+        check_in("shop_script.1 failed, and its restart policy does not", p.swarm("problems", ok=None))
+
+
+@long
 def test_down_with_volumes_deletes_the_directories_of_a_preview_only():
     with Cluster(managers=1) as c:
         p = shop(c)
