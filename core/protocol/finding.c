@@ -26,9 +26,9 @@ static const struct sentence sentences[FINDING_KIND_COUNT] = {
 	[FINDING_NO_ESP] = { DOCTOR_NOTE, "kernel",
 		"the kernel of {0} has no ESP ({2}): it cannot take part in "
 		"encrypted networks",
-		"Nothing needs to be done unless you use such a network. If you "
-				      "do, load the modules xfrm_user and "
-				      "esp4" },
+		"Traffic between public addresses and such networks need the "
+		"modules xfrm_user and esp4. Otherwise nothing needs to be "
+		"done" },
 	[FINDING_NO_CHECK] = { DOCTOR_NOTE, "host",
 		"{1} of {0} could not be checked: {2}",
 		"" },

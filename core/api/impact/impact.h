@@ -4,10 +4,11 @@
  * and each client. An ordinary change has none.
  *
  * The parameter accept=data:shop_db,work accepts impacts by name or by kind.
- * For a stack that is not protected, most impacts are only warnings. With
- * careful=true or strict=true they also block the request. The same applies
- * with ask=true, which is for a user who can answer a prompt, except that such
- * a request never waits.
+ * For a stack that is not protected, only those that lose or leak something
+ * block the request (swarm-changes(7) lists them), and the rest are warnings.
+ * With careful=true or strict=true they also block it. The same applies with
+ * ask=true, which is for a user who can answer a prompt, except that such a
+ * request never waits.
  */
 #ifndef CORE_API_IMPACT_IMPACT_H
 #define CORE_API_IMPACT_IMPACT_H

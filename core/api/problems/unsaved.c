@@ -43,7 +43,8 @@ find_in_task(const struct search *s, const struct service *service,
 			continue;
 		ret->since = t->running_at;
 		ret->cause = arena_printf(s->a,
-					  "%s; they will be lost when %s stops",
+					  "%s; no later task will have them when "
+					  "%s stops",
 					  why, problem_task_name(s, t));
 		ret->remedy = arena_printf(
 			s->a,

@@ -48,9 +48,9 @@ warn_of_hidden(const struct service *s, const struct task *t, struct arena *a,
 					t->status.keeps_unnamed
 						? "are in an anonymous volume: "
 						  "see \"swarm volume risks\""
-						: "are lost whenever the task "
-						  "is replaced: mount a volume "
-						  "at that path"));
+						: "are left behind whenever "
+						  "the task is replaced: mount "
+						  "a volume at that path"));
 	}
 }
 

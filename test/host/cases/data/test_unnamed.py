@@ -206,7 +206,7 @@ def test_a_stack_is_told_of_a_hidden_part():
         load_declaring(c, "/d/data")
         text = compose_file("volumes: [data:/d]", meaning="stack")
         check_in("are not in volume shop_data", deploy(m, text, "--detach"))
-        check(deploy(m, text).count("lost whenever the task is replaced") == 1, "said once")
+        check(deploy(m, text).count("left behind whenever the task is") == 1, "said once")
         check_in("data-not-kept", m.swarm("problems", ok=False))
         check(risks(m)["shop_db.1:/d/data"]["LostWithTask"] == "everything",
               risks(m))
