@@ -75,7 +75,6 @@ put_line(struct tell *t, enum doctor_level level, const char *check,
 	if (level == DOCTOR_NOTE)
 		json_put_bool(&w, "NeedsAction",
 			      t->finding != FINDING_NO_IPVS &&
-				      t->finding != FINDING_NO_FENCE &&
 				      t->finding != FINDING_NO_ESP);
 	json_close(&w, '}');
 	buf_putc(t->out, '\n');

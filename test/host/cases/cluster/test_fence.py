@@ -5,9 +5,10 @@ import signal
 import socket
 import time
 
+import releases
 from cluster import Cluster
-from data import IMAGE, load, only_on, path, standby, standbys, with_standby
-from node import check, long, real_timeouts, wait_for
+from data import IMAGE, home, load, only_on, path, standby, standbys, with_standby
+from node import CGROUP, Skipped, check, check_in, long, real_timeouts, wait_for
 from test_standby import LEASE_S, WORKERS
 
 # Each service stores the lines that it receives, and confirms them.
@@ -15,11 +16,16 @@ SERVICES = {"hosts": (7001, ["--network", "host"]),
             "port": (7002, ["--publish", "mode=host,published=7002,target=7002"])}
 
 
-def start(c):
-    """Starts the services on a host in a time namespace. Returns it and their standby."""
+def start(c, mount=None):
+    """Starts the services on a host in a time namespace, which may have other cgroups mounted.
+    Returns it and their standby."""
     m, one, two = c.hosts
     one.power_off()
     one.boot(clock=86400)
+    if mount:
+        one.stop()
+        one.inside("mount", *mount)
+        one.start()
     c.wait_ready()
     load(c)
 
@@ -66,11 +72,9 @@ def signal_supervisors(host, number):
         os.kill(pid, number)
 
 
-@long
-@real_timeouts
-def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_failover():
+def check_one_writer(mount=None):
     with Cluster(managers=1, workers=2) as c, contextlib.ExitStack() as stack:
-        old, new = start(c)
+        old, new = start(c, mount)
         established = {name: stack.enter_context(connect(old, name)) for name in SERVICES}
         check(all(map(confirms, established.values())), "the primary confirms orders")
         old.kill()
@@ -83,6 +87,52 @@ def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_fai
             check(not serves(old, name), f"{name} confirms on a new connection")
         old.inside("nft", "flush ruleset")
         check(not serves(old, "hosts"), "a firewall reload has removed the fence")
+
+
+@long
+@real_timeouts
+def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_failover():
+    check_one_writer()
+
+
+@long
+@real_timeouts
+def test_the_same_holds_with_only_cgroup_v2():
+    check_one_writer(["-t", "cgroup2", "none", CGROUP])
+
+
+@long
+@real_timeouts
+def test_without_cgroup_v2_the_supervisor_still_freezes_the_task():
+    if not os.path.exists(CGROUP + "/freezer"):
+        raise Skipped("cgroup-v1", "this machine has no cgroup v1")
+    with Cluster(managers=1, workers=2) as c:
+        m = c.hosts[0]
+        old, new = start(c, ["-t", "tmpfs", "none", CGROUP + "/unified"])
+        check_in("cannot enforce leases", m.swarm("doctor", ok=None))
+        keep_serving(old, 3)
+        old.kill()
+        for name in SERVICES:
+            wait_for(f"{name} fails over", lambda: serves(new, name), 60)
+            check(not serves(old, name), f"{name} has two writers")
+
+
+@long
+@real_timeouts
+def test_an_upgrade_and_its_rollback_fence_no_healthy_primary():
+    def fences():
+        return sum(os.path.exists(f"{one.run}/tasks/{task}/fence") for task in one.supervisors())
+    with Cluster(managers=0) as c:
+        m = releases.cluster(c, [releases.LAST], [releases.LAST, releases.LAST])
+        one, _ = start(c)
+        releases.change(c, one)
+        keep_serving(one, LEASE_S + 1)
+        check(fences() == 0, "the previous release's supervisors have no fence")
+        m.swarm("service", "update", "--force", "hosts")
+        wait_for("the new supervisor has a fence", lambda: fences() == 1 and serves(one, "hosts"))
+        releases.change(c, one, releases.LAST)
+        keep_serving(one, LEASE_S + 1)
+        check(fences() == 1 and home(c, "hosts") is one, "the task has stayed")
 
 
 @long
