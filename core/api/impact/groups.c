@@ -30,8 +30,6 @@ stays_in_use(struct assessment *w, const struct volume_object *o)
 	       !homes_is_missing(&w->v, o) && !is_changed(w, o);
 }
 
-/* If the other volume has a copy on that node, the user can still promote it
- * next, so that is only a warning. */
 void
 impact_of_separation(struct assessment *w, const void *before,
 		     const void *after)
@@ -49,9 +47,7 @@ impact_of_separation(struct assessment *w, const void *before,
 		if (!str_eq(o->node_id, from->node_id) || !stays_in_use(w, o) ||
 		    !former_belong_together(&w->v, from, o))
 			continue;
-		impact_add(w,
-			   former_is_on(o, to->node_id) ? IMPACT_REPORTED
-							: IMPACT_REFUSED,
+		impact_add(w, IMPACT_REFUSED,
 			   claims_current(&w->v, o)->spec.name,
 			   "%s has no copy of volume %s from the same point in "
 			   "time as that of %s, so their data would disagree, "

@@ -28,16 +28,6 @@ former_newest(const struct homes_view *v, const struct volume_object *o)
 	return newest;
 }
 
-bool
-former_is_on(const struct volume_object *o, const char *node_id)
-{
-	for (uint32_t i = 0; i < o->copies.count; i++)
-		if (is_kept(&o->copies.v[i]) &&
-		    str_eq(o->copies.v[i].node_id, node_id))
-			return true;
-	return false;
-}
-
 static const struct volume_copy *
 left_with(const struct volume_object *o, const struct volume_copy *other)
 {

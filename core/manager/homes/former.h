@@ -17,9 +17,6 @@ struct former_copies {
 const struct volume_copy *former_newest(const struct homes_view *v,
 					const struct volume_object *o);
 
-/* Returns whether the node keeps a previous primary copy of o. */
-bool former_is_on(const struct volume_object *o, const char *node_id);
-
 /* Returns whether y is in use, and shares tasks or fails over with x. */
 bool former_belong_together(struct homes_view *v, const struct volume_object *x,
 			    const struct volume_object *y);

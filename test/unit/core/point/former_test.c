@@ -155,12 +155,14 @@ T(a_copy_from_another_instant_is_not_switched)
 {
 	owned(shop_close) struct shop s;
 	const char *from = fail_over(&s), *to = home(&s, "files");
+	const char *line = promotion(&s, "rows", from, 1);
 	struct volume_object *o = object_clone(shop_volume(&s, "files"));
 
 	volume_copy_on(o, from, 1)->left_at -= NS_PER_S;
 	ct_put(&s.c, o, TX_ANY);
-	shop_do(&s, promotion(&s, "rows", from, 1), NULL);
+	EQ(shop_ask(&s, line, NULL), 409);
 	HAS(s.answer, "has no copy of volume files from the same point");
+	shop_do(&s, arena_printf(&s.arena, "%s&accept=data", line), NULL);
 	EQ_STR(home(&s, "rows"), from);
 	EQ_STR(home(&s, "files"), to);
 }
@@ -169,8 +171,7 @@ T(a_group_with_a_deleted_copy_is_only_separated_on_request)
 {
 	owned(shop_close) struct shop s;
 	const char *from = fail_over(&s), *to = home(&s, "files");
-	const char *line = arena_printf(&s.arena, "%s&careful=true",
-					promotion(&s, "rows", from, 1));
+	const char *line = promotion(&s, "rows", from, 1);
 	struct volume_object *o = object_clone(shop_volume(&s, "files"));
 
 	volume_copy_on(o, from, 1)->expired = true;
