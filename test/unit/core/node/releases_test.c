@@ -154,10 +154,28 @@ static const char *const unmarked[] = {
 	/* The root itself keeps its constraints. They are read from it when it
 	 * next signs a certificate. */
 	"Issuer.Permitted", "Issuer.IsProvisional",
+	/* It sends no claims, and ignores those of others. */
+	"ChecksReport.Claims",
+	/* Its proxy is not probed, and it is not asked to probe. */
+	"ChecksOrders.Probes", "ChecksReport.Probes", "ChecksReport.VisitAgeMs",
+	"DNSHost.HasAnswered",
+	/* It judges a route only by its visitors, as it did before. */
+	"ProxyWatches.Changing", "ProxyNews.Samples", "RouteTraffic.RootWorks",
+	/* Without it, a user's command does not delay a rollback, as before. */
+	"ExecReport.TaskIDs",
+	/* Without them, a script that fails is restarted, as before. */
+	"Service.ImpliedPolicy", "Task.ImpliedPolicy",
+	/* Without them, these are not reported as problems, as before. */
+	"TaskStatus.OOMAt", "VolumeReport.Discarded",
+	"VolumeReport.DiscardedAt",
+	/* Without it, a host that can only send does not fail over, as before. */
+	"StandbyStatus.IsUnheard",
+	/* They are only in a response, and an older client skips them. */
+	"StackEntry.Event", "StackEntry.RollbackTo",
 	"",
 };
 
-static const char *const new_tables[] = { "AccessOrders" };
+static const char *const new_tables[] = { "AccessOrders", "ExecReport" };
 
 /* The words of each enum. The previous release refuses an object or message
  * with an unknown word, so a new word needs a gate. */
