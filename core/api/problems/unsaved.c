@@ -42,10 +42,11 @@ find_in_task(const struct search *s, const struct service *service,
 		if (why == NULL)
 			continue;
 		ret->since = t->running_at;
-		ret->cause = arena_printf(s->a,
-					  "%s; no later task will have them when "
-					  "%s stops",
-					  why, problem_task_name(s, t));
+		ret->cause =
+			arena_printf(s->a,
+				     "%s; no later task will have them when "
+				     "%s stops",
+				     why, problem_task_name(s, t));
 		ret->remedy = arena_printf(
 			s->a,
 			"save them with \"swarm cp %s:%s DIRECTORY\", load "
