@@ -130,7 +130,7 @@ deploy() {
 	cd "$dir/guestbook" || exit
 	show $asked cat compose.yaml
 	began=$(now_ms)
-	show $asked swarm up
+	show $asked swarm compose up -d
 	on $asked swarm cert root >"$dir/root.pem"
 	since "$began" 30 "https://$site/ answers" visit
 }

@@ -312,7 +312,7 @@ program_page(FILE *out)
 		const char *title, *commands[7];
 	} topics[] = {
 		{ "In a directory with a compose file",
-		  { "compose", "up", "status", "logs", "rollback", "down" } },
+		  { "compose", "status", "logs", "rollback" } },
 		{ "Set up a cluster",
 		  { "init", "node", "backup", "notify", "user" } },
 		{ "Keep it running",

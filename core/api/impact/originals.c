@@ -170,7 +170,8 @@ impact_of_renaming(struct assessment *w, const void *before, const void *after)
 		impact_add(w, IMPACT_REPORTED, service_stack(s),
 			   "%s is a new stack, and does not have the data of "
 			   "%s; if you only renamed the project directory, run "
-			   "\"swarm down\" and add \"name: %s\" to the compose "
+			   "\"swarm compose down\" and add \"name: %s\" to the "
+			   "compose "
 			   "file",
 			   service_stack(s), other, other);
 	}

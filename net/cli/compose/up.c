@@ -175,6 +175,8 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 		v->options.message = flag_text(p, "message");
 	if (flag_exists(p, "ignore-docker", FLAG_BOOL))
 		stack_options_read_docker(&v->options, p);
+	if (flag_exists(p, "data-from", FLAG_STRING))
+		stack_options_read_preview(&v->options, p);
 	v->options.never_builds = is_set(u, "no-build");
 	v->options.builds_quietly =
 		is_set(u, "quiet-build") || is_set(u, "quiet");
@@ -514,6 +516,7 @@ static const struct flag up_flags[] = {
 	FLAG("no-log-prefix", 0, FLAG_BOOL,
 	     "Do not prefix lines with their container"),
 	FLAG("no-start", 0, FLAG_BOOL, "Leave new services stopped"),
+	PREVIEW_FLAGS,
 	QUIET_BUILD,
 	FLAG("renew-anon-volumes", 'V', FLAG_BOOL,
 	     "Delete the anonymous volumes, and start with new ones"),

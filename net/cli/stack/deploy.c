@@ -71,8 +71,8 @@ add_logins(struct cli *cli, const struct stack_options *o, struct stack *s,
 	}
 }
 
-static int
-expiry_check(const char *value, struct err *e)
+int
+stack_expiry_check(const char *value, struct err *e)
 {
 	int64_t ns;
 
@@ -451,9 +451,8 @@ read_change_flags(struct cli *cli, const struct parsed *p)
 
 	stack_options_read_images(&o, p);
 	stack_options_read_docker(&o, p);
+	stack_options_read_preview(&o, p);
 	o.format = flag_text(p, "format");
-	o.data_from = flag_text(p, "data-from");
-	o.expires = flag_text(p, "expires");
 	o.on = flag_text(p, "on");
 	o.only = flag_fields(p, "only", &cli->arena);
 	o.prunes = flag_bool(p, "prune");
@@ -500,12 +499,7 @@ cmd_stack_diff(struct cli *cli, const struct parsed *p)
 	FILE_FLAGS, \
 	CHANGE_FORMAT, \
 	SHOW_VALUES, \
-	TYPED("data-from", 0, FLAG_STRING, "stack", \
-	      "Create a preview with a copy of this stack's data, or of the " \
-	      "data at STACK@POINT", NULL), \
-	TYPED("expires", 0, FLAG_STRING, "time", \
-	      "Remove a preview with its volumes this long after its last " \
-	      "change, such as 7d (default never)", expiry_check), \
+	PREVIEW_FLAGS, \
 	DOCKER_FLAGS, \
 	ON("Node that receives the data of --from-docker (default the node " \
 	   "with the same name as Docker's host, or the leader)"), \

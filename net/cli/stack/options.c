@@ -74,6 +74,13 @@ stack_options_read_docker(struct stack_options *o, const struct parsed *p)
 }
 
 void
+stack_options_read_preview(struct stack_options *o, const struct parsed *p)
+{
+	o->data_from = flag_text(p, "data-from");
+	o->expires = flag_text(p, "expires");
+}
+
+void
 stack_options_read_build(struct stack_options *o, const struct parsed *p)
 {
 	o->builds = flag_bool(p, "build");

@@ -94,6 +94,9 @@ void stack_options_read_files(struct stack_options *o, const struct parsed *p,
 void stack_options_read_build(struct stack_options *o, const struct parsed *p);
 /* Reads DOCKER_FLAGS. */
 void stack_options_read_docker(struct stack_options *o, const struct parsed *p);
+/* Reads PREVIEW_FLAGS. */
+void stack_options_read_preview(struct stack_options *o,
+				const struct parsed *p);
 void stack_options_read_wait(struct stack_options *o, const struct parsed *p);
 /* Reads RESOLVE_FLAG and REGISTRY_AUTH_FLAG. */
 void stack_options_read_images(struct stack_options *o, const struct parsed *p);

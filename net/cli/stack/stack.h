@@ -46,6 +46,13 @@ int stack_take_down(struct cli *cli, const char *name);
 #define KEEP_VARIABLE \
 	FLAG("keep-variable", 0, FLAG_LIST, \
 	     "Keep the deployed value of this variable if it is not set")
+#define PREVIEW_FLAGS \
+	TYPED("data-from", 0, FLAG_STRING, "stack", \
+	      "Create a preview with a copy of this stack's data, or of the " \
+	      "data at STACK@POINT", NULL), \
+	TYPED("expires", 0, FLAG_STRING, "time", \
+	      "Remove a preview with its volumes this long after its last " \
+	      "change, such as 7d (default never)", stack_expiry_check)
 #define PROJECT_FLAGS \
 	TYPED("archive", 0, FLAG_STRING, "file", \
 	      "Read the project's files only from this tar archive; - is " \
@@ -185,6 +192,7 @@ int stack_check_folder(struct cli *cli, const struct parsed *p, struct err *e);
 /* Deploys the stack and waits for it, or shows what a dry run would change.
  * Returns enum cli_exit. */
 int stack_deploy(struct cli *cli, const struct stack_options *o);
+int stack_expiry_check(const char *value, struct err *e); /* of --expires */
 /* Validates the files, and prints the merged result. Returns enum cli_exit. */
 int stack_config(struct cli *cli, const struct stack_options *o);
 /* Checks that the files may be deployed here, builds if that is asked for, and

@@ -157,9 +157,10 @@ fetch(struct cli *cli, const struct parsed *p, struct status *s, struct err *e)
 	if (r < 0)
 		return r;
 	if (s->risks != NULL && tree_get(s->risks, "IfHostDies") == NULL)
-		return err_set(e, -ENOENT,
-			       "%s is not deployed: run \"swarm up\"",
-			       s->stack);
+		return err_set(
+			e, -ENOENT,
+			"%s is not deployed: run \"swarm compose up -d\"",
+			s->stack);
 	r = cli_get(cli,
 		    cli_path(cli, "/swarm/applications",
 			     &(struct params){ .name = s->stack }),

@@ -197,7 +197,7 @@ const stacksView = () => [heading('Stacks'),
 		Stack: (name) => link('stacks', name),
 		State: stackState,
 		Services: (name) => membersOf(name).map(shortName).sort(natural).join(', '),
-	}, 'No stacks. "swarm stack deploy" creates one from a compose file.')];
+	}, 'No stacks. "swarm compose up -d" creates one from a compose file.')];
 
 /** @param {string} name */
 const stackView = (name) => membersOf(name).length === 0 ? missing('stack', name) : [

@@ -109,7 +109,7 @@ def test_the_demo_shows_what_it_says_and_leaves_nothing():
 @long
 def test_the_demo_ends_whole_on_a_signal_at_any_time():
     for number, words in ((signal.SIGINT, "swarm join --token"),
-                          (signal.SIGTERM, "swarm up"),
+                          (signal.SIGTERM, "swarm compose up"),
                           (signal.SIGINT, "The power of manager")):
         with Demo() as d:
             d.says(words)
