@@ -198,8 +198,12 @@ keep_tables(const struct egress *g, struct err *e)
 	owned(nl_closep) struct nl *nf = NULL;
 	int result = nl_open(NETLINK_NETFILTER, &nf, e);
 
-	for (size_t i = 0; result >= 0 && i < ARRAY_LEN(tables); i++)
-		result = keep_table(nf, g, &tables[i], e) ?: result;
+	for (size_t i = 0; result >= 0 && i < ARRAY_LEN(tables); i++) {
+		const int r = keep_table(nf, g, &tables[i], e);
+
+		if (r != 0)
+			result = r;
+	}
 	return result;
 }
 
