@@ -1,5 +1,6 @@
 /* config.c - swarm compose config. It needs no cluster. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/compose/load/vars.h"
 #include "core/compose/value.h"
+#include "exec/os/fs.h"
 #include "net/cli/compose/verb.h"
 #include "net/cli/format.h"
 #include "net/cli/service/image.h"
@@ -224,7 +226,8 @@ put_model(struct verb *v, struct doc *model)
 	const bool locks = flag_bool(v->p, "lock-image-digests");
 	const char *path = flag_str(v->p, "output");
 	owned(buf_fini) struct buf out = { .secret = true };
-	FILE *file;
+	own_fd int fd = -1;
+	int r;
 
 	if ((locks || flag_bool(v->p, "resolve-image-digests")) &&
 	    pin_images(v, doc_get(model, "services")) < 0)
@@ -239,11 +242,12 @@ put_model(struct verb *v, struct doc *model)
 		cli_put(v->cli->out, buf_cstr(&out));
 		return CLI_OK;
 	}
-	file = fopen(path, "we");
-	if (file == NULL || (fputs(buf_cstr(&out), file) < 0) | fclose(file))
-		return cli_fail(v->cli, "cannot write %s: %s", path,
-				strerror(errno));
-	return CLI_OK;
+	/* The file contains the values of the variables. */
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	r = fd < 0 ? -errno : fs_write_all(fd, out.p, out.len);
+	return r < 0 ? cli_fail(v->cli, "cannot write %s: %s", path,
+				strerror(-r))
+		     : CLI_OK;
 }
 
 /* This finds the mistakes that a deployment would find. */
