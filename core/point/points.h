@@ -124,6 +124,10 @@ void recreated_describe(const struct control *c, struct point *like);
 /* Like data_of_stack(), but includes the data of the services that the request
  * creates, and that of the removed stack. The result is in c->a. */
 struct stack_data recreated_data(const struct control *c, const char *stack);
+/* Returns those of the snapshots for p that have a source. While a stack is
+ * removed, its user may delete or replace a host's directory to start over. */
+struct snapshots recreated_present(struct homes_view *v, const struct point *p,
+				   const struct snapshots *all);
 /* Returns the point with the removed stack's version if the stack's last change
  * has created it again, or NULL. */
 const struct point *recreated_point(struct homes_view *v, const char *stack);

@@ -13,6 +13,7 @@
 #include "core/manager/remains.h"
 #include "core/manager/update/revision.h"
 #include "core/point/points.h"
+#include "core/state/tags.h"
 
 /* Returns NULL unless the stack is removed, and its last version is kept. */
 static const struct stack_entry *
@@ -199,6 +200,42 @@ recreated_data(const struct control *c, const char *stack)
 	ret = copy_of(&ret, c->a);
 	homes_view_end(&v, NULL);
 	state_free(branch);
+	return ret;
+}
+
+/* A point that is not committed yet has no index. */
+static bool
+precedes_all_services(const struct state *state, const struct point *p)
+{
+	if (p->origin != POINT_BEFORE_DEPLOY)
+		return false;
+	tags_each (struct service, s, state, SERVICES_OF_STACK, p->stack)
+		if (p->head.made == 0 || s->head.made < p->head.made)
+			return false;
+	return true;
+}
+
+static bool
+is_gone(const struct homes_view *v, const struct snapshot *s)
+{
+	const struct volume_report *r = homes_report(v, s->node_id);
+	const struct path_fact *f =
+		r != NULL ? volume_report_path(r, s->name) : NULL;
+
+	return f != NULL && (!f->exists || f->replaced_in != 0);
+}
+
+struct snapshots
+recreated_present(struct homes_view *v, const struct point *p,
+		  const struct snapshots *all)
+{
+	struct snapshots ret = { 0 };
+
+	if (!precedes_all_services(v->state, p))
+		return *all;
+	for (uint32_t i = 0; i < all->count; i++)
+		if (!is_gone(v, &all->v[i]))
+			*array_push(&ret, &v->arena) = all->v[i];
 	return ret;
 }
 

@@ -202,16 +202,17 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 {
 	const struct point *old =
 		str_empty(p->stack) ? NULL : due_displaced(v, p);
+	const struct snapshots all = recreated_present(v, p, &data->snapshots);
 	struct arena *a = object_arena(p);
 	bool refreshes = false;
 
-	for (uint32_t i = 0; i < data->snapshots.count; i++)
-		if (check_source(v, &data->snapshots.v[i], e) < 0)
+	for (uint32_t i = 0; i < all.count; i++)
+		if (check_source(v, &all.v[i], e) < 0)
 			return -EBUSY;
-	if (check_room(v, old, &data->snapshots, e) < 0)
+	if (check_room(v, old, &all, e) < 0)
 		return -ENOSPC;
-	for (uint32_t i = 0; i < data->snapshots.count; i++) {
-		struct snapshot s = data->snapshots.v[i];
+	for (uint32_t i = 0; i < all.count; i++) {
+		struct snapshot s = all.v[i];
 		const struct snapshot *base = base_in(v, old, &s);
 
 		s.id = homes_new_id(v, rand_state);
@@ -321,13 +322,36 @@ failure_of(struct plan *plan, const struct point *p, const struct snapshot *s)
 	return NULL;
 }
 
+/* A node copies its volumes together, so the others have failed with the one
+ * that is gone. With new IDs, it begins them again. */
+static void
+keep_only(struct homes_view *v, struct point *p, const struct snapshots *kept)
+{
+	struct arena *a = object_arena(p);
+	struct snapshots all = { 0 };
+
+	for (uint32_t i = 0; i < kept->count; i++) {
+		struct snapshot s = kept->v[i];
+
+		if (snapshot_failure(v, request_of(p, &s)) != NULL)
+			s.id = homes_new_id(v, v->m->rand_state);
+		model_copy(&snapshot_type, &s, a, array_add(&all, a));
+	}
+	p->snapshots = all;
+}
+
 static void
 advance(struct plan *plan, const struct point *p)
 {
 	struct homes_view *v = &plan->homes;
+	const struct snapshots present = recreated_present(v, p, &p->snapshots);
 	bool is_whole = true;
 	struct point *to;
 
+	if (present.count < p->snapshots.count) {
+		keep_only(v, homes_edit(v, p), &present);
+		return;
+	}
 	for (uint32_t i = 0; i < p->snapshots.count; i++) {
 		const char *why = failure_of(plan, p, &p->snapshots.v[i]);
 

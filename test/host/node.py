@@ -36,8 +36,8 @@ SOAK = "TEST_SOAK" in os.environ  # make soak
 PATIENCE = "15s"  # see real_timeouts()
 GATE_SLACK = 10  # make test runs many tests at once, so it multiplies time limits
 # With -d, stack deploy does not wait. compose up always does.
-ONLY_STACK_DEPLOY = {"-d", "--detach", "--data-from", "--expires", "--only", "--prune",
-                     "--resolve-image", "--routes-from-labels", "--snapshot", "--timeout"}
+ONLY_STACK_DEPLOY = {"-d", "--detach", "--only", "--prune", "--resolve-image",
+                     "--routes-from-labels", "--snapshot", "--timeout"}
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL,
                  signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
 SANITIZER_REPORT = re.compile(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|"

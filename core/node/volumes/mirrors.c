@@ -452,6 +452,17 @@ mirrors_deadline(const struct node *n)
 	return at;
 }
 
+/* Its failure is reported together with the next look at the paths, which shows
+ * the leader whether the directory still exists. */
+static bool
+copies_path(const struct mirror *m)
+{
+	for (uint32_t i = 0; i < m->orders.all.count; i++)
+		if (str_starts(str_or(m->orders.all.v[i].name, ""), "/"))
+			return true;
+	return false;
+}
+
 static void
 failed(struct node *n, struct mirror *m, const struct volume_result *r)
 {
@@ -463,6 +474,10 @@ failed(struct node *n, struct mirror *m, const struct volume_result *r)
 	if (m->err == NULL)
 		journal_say(n, true, "cannot copy %s: %s",
 			    m->orders.all.v[0].name, r->err);
+	if (m->err == NULL && copies_path(m)) {
+		n->volumes.copy_failed_ms = max_u64(n->now.mono_ms, 1);
+		n->volumes.paths.due_ms = 0;
+	}
 	mem_free(m->err);
 	m->err = mem_strdup(r->err);
 	m->reason = reason_code((enum reason)r->reason);
@@ -658,7 +673,9 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 			m->is_ready,
 			m->is_ready,
 			o == m->orders.all.v ? m->done_bytes : 0,
-			.err = m->err
+			.err = n->volumes.copy_failed_ms != 0 && copies_path(m)
+				       ? NULL
+				       : m->err
 		};
 	if (o->verb != VOLUME_STANDBY)
 		return;

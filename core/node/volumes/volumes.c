@@ -287,6 +287,10 @@ looked(struct node *n, const struct volume_result *r)
 			   v->gate.report.paths.v[i].replaced_in != 0 ||
 			   v->gate.report.paths.v[i].swapped_in != 0;
 	due_in(n, &v->paths, missing ? MISSING_PATHS_MS : PATHS_MS);
+	if (v->copy_failed_ms != 0 && v->paths.began_ms >= v->copy_failed_ms) {
+		v->copy_failed_ms = 0;
+		v->dirty = true;
+	}
 }
 
 static void
@@ -522,7 +526,8 @@ look(struct node *n)
 		return;
 	}
 	v->paths.due_ms = UINT64_MAX;
-	v->dirty |= v->gate.report.paths.count > 0;
+	v->dirty |= v->gate.report.paths.count > 0 || v->copy_failed_ms != 0;
+	v->copy_failed_ms = 0;
 	v->gate.report.paths.count = 0;
 }
 

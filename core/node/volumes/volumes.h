@@ -31,6 +31,9 @@ struct node_volumes {
 	bool outdated; /* a client has changed the disk during the job */
 	bool started;  /* the driver does jobs */
 	struct volume_chore change, paths, measure;
+	/* Not 0: a copy has failed then, and no look at the paths has followed.
+	 */
+	uint64_t copy_failed_ms;
 	struct volume_report sizes;
 	uint64_t retry_ms;     /* for orders that failed */
 	struct list transfers; /* transfer.c */

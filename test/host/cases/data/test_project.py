@@ -71,11 +71,40 @@ def test_data_is_made_beside_the_file_and_other_files_travel():
         p.deploy("-d")
         wait_for("both have the new page", lambda: pages(m) == ["two"] * 2)
 
-        m.swarm("stack", "rm", "--detach=false", "shop")
-        shutil.rmtree(p.path("data"))
-        p.deploy("-d")
-        check(home(c, "shop_db") is m and not os.listdir(p.path("data")) and
-              len(m.tasks("shop_db")) == 1, "the user starts over")
+        for flags in ["-d"], []:
+            m.swarm("stack", "rm", "--detach=false", "shop")
+            shutil.rmtree(p.path("data"))
+            p.deploy(*flags)
+            check(home(c, "shop_db") is m and not os.listdir(p.path("data")) and
+                  len(m.tasks("shop_db")) == 1, "the user starts over")
+
+
+def test_a_printed_model_is_private():
+    with Cluster(managers=1) as c:
+        own_disks(c)
+        p = Project("shop", SHOP, c.hosts[0])
+        p.swarm("compose", "config", "-o", "model.yml")
+        check_in("services:", p.get("model.yml"))
+        check(os.stat(p.path("model.yml")).st_mode & 0o077 == 0, "it may contain passwords")
+
+
+@long
+def test_a_point_covers_the_rest_if_a_directory_is_deleted_after_down():
+    with Cluster(managers=1) as c:
+        m = c.hosts[0]
+        own_disks(c)
+        load(c)
+        text = f"name: shop\nservices:\n  db:{SERVICE}\n    volumes: [./cache:/cache, ./data:/data]\n"
+        p = Project("shop", {"compose.yml": text}, m)
+        p.deploy()
+        m.swarm("exec", "shop_db.1", "sh", "-c", "echo old >/data/rows")
+        p.swarm("compose", "down")
+        shutil.rmtree(p.path("cache"))
+        p.put("compose.yml", text + "    environment: [VERSION=2]\n")
+        check_in("Created restore point", p.deploy())
+        m.swarm("exec", "shop_db.1", "sh", "-c", "echo new >/data/rows")
+        p.swarm("rollback", "--with-data", "--accept", "data")
+        check(p.get("data/rows") == "old\n", "the directory that was left is restored")
 
 
 @long
