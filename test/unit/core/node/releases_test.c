@@ -59,7 +59,7 @@ static const char *const frozen_tags[] = {
 	"Orchestration 1", "PackedTask 1-2", "PathFact 1-3 25 70-76",
 	"PeerAddr 1-2", "PeerFinding 1-10", "Placement 1-4", "Platform 1-2",
 	"Plugin 1-2", "Point 1-15", "PortConfig 1-8", "PortStatus 1",
-	"Preference 1", "Privileges 1-5", "ProxyNews 1-6 17 170",
+	"Preference 1", "Privileges 1-5", "ProxyNews 1-6 170",
 	"ProxyService 1-6", "ProxySettings 1-10", "ProxyShared 1-2",
 	"ProxyStatus 1-8 40 97-99 120", "ProxyWatches 1-3", "PublicDNS 1-2",
 	"Raft 1-17", "Raft 1-5", "RaftEntry 1-4", "RaftJoin 1-3", "Receipt 1-4",
@@ -105,6 +105,7 @@ static const char *const retired_tags[] = {
 	"Heartbeat 21", "Heartbeat 30", "Heartbeat 31", "Heartbeat 32",
 	"Heartbeat 33", "Heartbeat 40", "Heartbeat 50", "Session 15",
 	"Settings 14", "Settings 40", "Settings 50", "VolumeOrders 90",
+	"ProxyNews 17",
 };
 
 /* Fields that this release adds without SINCE(), as "Table.Field", each below
