@@ -58,7 +58,8 @@ T(the_first_page_has_at_most_30_lines)
 	for (const char *at = f.out; *at != '\0'; at++)
 		lines += *at == '\n';
 	OK(lines <= 30);
-	OK(strstr(f.out, "\n  up ") != NULL);
+	OK(strstr(f.out, "\n  compose ") != NULL);
+	OK(strstr(f.out, "\n  up ") == NULL);
 	fake_fini(&f);
 }
 
