@@ -232,12 +232,22 @@ note_success(struct route_history *h, struct task_sample *x)
 	x->is_excused = x->serves_visitors = false;
 }
 
+/* Visitors may have met only one of several tasks that fail. */
+static void
+doubt_other_tasks(struct proxy_backend *b)
+{
+	for (uint32_t i = 0; i < b->samples.count; i++)
+		b->samples.v[i].is_doubted |= is_good(&b->samples.v[i]);
+}
+
 /* A path that has never answered may be a stream or a long poll. A server that
  * implements no GET answers 501. */
 void
 sample_note_status(struct proxy_backend *b, struct task_sample *x,
 		   uint64_t status, uint64_t now_ms)
 {
+	const bool was_good = is_good(x);
+
 	x->is_open = x->is_late = false;
 	x->status = status;
 	x->noted_ms = now_ms;
@@ -248,6 +258,8 @@ sample_note_status(struct proxy_backend *b, struct task_sample *x,
 	else
 		x->failing_since_ms = 0;
 	x->is_baseline = false;
+	if (was_good && is_failing(x))
+		doubt_other_tasks(b);
 }
 
 /* The counters fall at a reload, and when the gate closes. */

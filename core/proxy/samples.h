@@ -3,9 +3,9 @@
  * remembers the statuses. Such a request is a sample. Pure.
  *
  * A task is sampled when it is new, while the leader names its stack as
- * changing, after visitors got errors from it, and while it fails. A task that
- * answers is not polled. Only a 5xx status is a failure, so a path that always
- * gives 404 or 401 is fine.
+ * changing, after visitors got errors from it, when another task of the route
+ * begins to fail, and while it fails. A task that answers is not polled. Only a
+ * 5xx status is a failure, so a path that always gives 404 or 401 is fine.
  *
  * A task that has never answered well gets no visitors while another one does.
  * For a limited time, it is not reported as reached either, so an update keeps

@@ -107,6 +107,19 @@ T(a_new_task_that_fails_gets_no_visitors_while_another_answers)
 	OK(s.gates[1].is_open);
 }
 
+T(one_visitor_finds_the_failure_of_all_tasks)
+{
+	owned(shop_fini) struct shop s;
+
+	shop_init(&s);
+	EQ(run(&s, 200, 200, 1000), 2);
+	sample_note_visitors(
+		&s.b.samples.v[0],
+		&(struct stats_line){ .answered = 1, .errors = 1 });
+	(void)run(&s, 500, 500, 1000);
+	EQ(news(&s).samples.count, 2);
+}
+
 T(tasks_that_all_fail_keep_their_visitors)
 {
 	owned(shop_fini) struct shop s;
