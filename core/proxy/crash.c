@@ -9,25 +9,15 @@
 
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/system/system.h"
 #include "core/model/naming.h"
 #include "core/proxy/proxy.h"
-#include "core/state/tags.h"
 
 #define KEPT_NS (3600 * NS_PER_S)
 #define EXIT_INTERRUPTED 130
 #define EXIT_KILLED 137
 #define EXIT_TERMINATED 143
 #define EXIT_REBOOTED 255
-
-static const struct task *
-crashed_on(const struct state *s, const char *node_id)
-{
-	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
-		if (str_eq(t->system, PROXY_CRASHED) &&
-		    t->desired_state != TASK_REMOVE)
-			return t;
-	return NULL;
-}
 
 /* A shutdown of the host kills the proxy and loses its status: no crash. */
 static bool
@@ -46,7 +36,7 @@ has_crashed(const struct task *t)
 bool
 proxy_keep_crashed(struct plan *p, const struct task *t)
 {
-	const struct task *earlier = crashed_on(p->m->state, t->node_id);
+	const struct task *earlier = proxy_crashed_on(p->m->state, t->node_id);
 
 	if (!has_crashed(t))
 		return false;
@@ -71,7 +61,7 @@ find_proxy_crashed(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct node_object *n = object;
-	const struct task *t = crashed_on(s->env->state, n->head.id);
+	const struct task *t = proxy_crashed_on(s->env->state, n->head.id);
 
 	if (t == NULL)
 		return false;

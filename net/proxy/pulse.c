@@ -145,6 +145,7 @@ pulse_describe(const struct pulse *p, struct proxy_report *r)
 		r->news.rules = (struct bytes){ 0 };
 	if (p->answers.has_failed)
 		r->unfit = "has a proxy that is not responding";
+	r->status.hangs = p->answers.has_failed && p->deaf_ms != 0;
 	if (p->deaf_ms != 0)
 		r->status.failure =
 			"HAProxy hangs, and is about to be replaced";

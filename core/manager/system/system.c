@@ -121,6 +121,16 @@ proxy_task_on(const struct state *s, const char *node_id)
 	return NULL;
 }
 
+const struct task *
+proxy_crashed_on(const struct state *s, const char *node_id)
+{
+	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
+		if (str_eq(t->system, PROXY_CRASHED) &&
+		    t->desired_state != TASK_REMOVE)
+			return t;
+	return NULL;
+}
+
 /* "dump | gzip" has to fail if the dump does. The sh of Debian 12 cannot do
  * that, but its images have bash. */
 #define WITH_PIPEFAIL                                                          \

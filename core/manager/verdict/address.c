@@ -1,5 +1,7 @@
 /* address.c - the facts "an address serves" and "a host's proxy is current";
  * see verdict.h. */
+#include <stdlib.h>
+
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/system/system.h"
@@ -10,6 +12,9 @@
 #include "core/model/status.h"
 #include "core/protocol/address_probe.h"
 #include "core/state/tags.h"
+
+/* Until then, the successor of a crashed proxy must pass a probe first. */
+#define SUSPECT_NS (60 * NS_PER_S)
 
 /* ---- a proxy without a daemon -------------------------------------------- */
 
@@ -112,6 +117,17 @@ is_open_elsewhere(const struct survey *v, const struct node_object *n,
 	return false;
 }
 
+/* Each new proxy resets the probes, so they never convict one that keeps
+ * crashing or hanging. */
+static bool
+has_just_crashed(const struct survey *v, const struct node_object *n)
+{
+	const struct task *t = proxy_crashed_on(v->state, n->head.id);
+
+	return t != NULL &&
+	       llabs(v->now.wall_ns - t->status.applied_at) < SUSPECT_NS;
+}
+
 static void
 judge_path(const struct survey *v, struct address_facts f, uint64_t ports,
 	   struct address_verdict *to)
@@ -131,6 +147,8 @@ judge_path(const struct survey *v, struct address_facts f, uint64_t ports,
 		set(to, ADDRESS_DOUBTED, "loses the connections of visitors");
 	else if ((f.passed & ports) == ports && f.passed != 0)
 		set(to, ADDRESS_SERVES, NULL);
+	else if (f.is_pending && has_just_crashed(v, to->node))
+		set(to, ADDRESS_STARTING, "is starting its proxy");
 	else if (f.is_pending || (f.failed & ports))
 		set(to, ADDRESS_UNDECIDED, NULL);
 	else
@@ -161,6 +179,8 @@ judge(const struct survey *v, const struct node_object *n, const char *address,
 		set(&ret, ADDRESS_OUTDATED, NULL);
 	else if (n->status.state == NODE_DOWN)
 		set(&ret, ADDRESS_DEAD, "is down");
+	else if (status != NULL && status->hangs)
+		set(&ret, ADDRESS_DEAD, "has a proxy that hangs");
 	else if (status != NULL && status->serves)
 		judge_path(v, f, ports, &ret);
 	else if (is_starting(v, n))
@@ -238,7 +258,9 @@ proxy_verdicts(const struct survey *v)
 		if (t == NULL || !task_is_wanted(t) ||
 		    n->status.state != NODE_READY)
 			continue;
-		if (status != NULL && status->serves)
+		if (status != NULL && status->hangs)
+			set(&x, ADDRESS_DEAD, "has a proxy that hangs");
+		else if (status != NULL && status->serves)
 			set(&x, ADDRESS_ASSUMED, NULL);
 		else
 			set(&x,

@@ -59,6 +59,7 @@ TYPE(proxy_status, "ProxyStatus",
 	STRINGS(released, "Released", 6, 0),
 	KVS(contested, "Contested", 7, 0),
 	STRINGS(hung, "Hung", 8, 0),
+	BOOL(hangs, "Hangs", 180, INTERNAL),
 	BOOL(has_balancer, "HasBalancer", 97, INTERNAL),
 	BOOL(has_left, "HasLeft", 98, INTERNAL),
 	BOOL(is_leaving, "IsLeaving", 99, INTERNAL));

@@ -86,6 +86,7 @@ struct proxy_service {
 
 struct proxy_status {
 	bool serves;
+	bool hangs; /* it answers neither requests nor its own master */
 	const char *version;   /* of HAProxy */
 	const char *failure;   /* why the last change is not in effect */
 	const char *reason;    /* the code of the failure */

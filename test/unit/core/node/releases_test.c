@@ -171,6 +171,10 @@ static const char *const unmarked[] = {
 	"VolumeReport.DiscardedAt",
 	/* Without it, a host that can only send does not fail over, as before. */
 	"StandbyStatus.IsUnheard",
+	/* Without it, only other hosts notice a proxy that hangs. */
+	"ProxyStatus.Hangs",
+	/* Without them, a failed check is only a problem, as before. */
+	"CheckVerdict.Subjects",
 	/* They are only in a response, and an older client skips them. */
 	"StackEntry.Event", "StackEntry.RollbackTo",
 	"",

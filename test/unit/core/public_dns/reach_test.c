@@ -117,6 +117,30 @@ T(an_answer_from_before_a_failure_does_not_count)
 	end();
 }
 
+T(a_proxy_that_hangs_is_not_trusted_again_until_it_answers)
+{
+	struct proxy_status hangs = { .serves = true, .hangs = true };
+	struct container_status killed = { .exit_code = 137 };
+
+	begin_serving();
+	probe(EVERYWHERE);
+	put_status(
+		proxy_task_on(cluster.state, "node3"),
+		(struct task_status){ .state = TASK_RUNNING, .proxy = &hangs });
+	EQ(state_of_3(), ADDRESS_DEAD);
+	put_status(proxy_task_on(cluster.state, "node3"),
+		   (struct task_status){ .state = TASK_FAILED,
+					 .container = &killed,
+					 .proxy = &hangs });
+	pass_s(10);
+	run_proxies();
+	OK(proxy_status_of(proxy_task_on(cluster.state, "node3"))->serves);
+	EQ(state_of_3(), ADDRESS_STARTING);
+	probe(EVERYWHERE);
+	EQ(state_of_3(), ADDRESS_SERVES);
+	end();
+}
+
 T(a_record_of_a_host_without_a_proxy_is_dead)
 {
 	begin_serving();
