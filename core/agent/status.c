@@ -229,11 +229,13 @@ agent_list_programs(const struct agent *a, struct arena *arena,
 		if (c != NULL && !c->tty && lt->r.phase == PHASE_RUNNING &&
 		    !life_is_unwanted(a, lt) &&
 		    !str_empty(lt->task->service_id))
-			*array_push(&o->programs, arena) =
-				(struct checked_program){
-					task_name(lt->task, arena),
-					.pid = lt->r.container.pid
-				};
+			*array_push(&o->programs,
+				    arena) = (struct checked_program){
+				task_name(lt->task, arena),
+				.pid = lt->r.container.pid,
+				.task_id =
+					arena_strdup(arena, lt->task->head.id)
+			};
 	}
 }
 

@@ -299,6 +299,19 @@ ports_with(const struct controllers *m, const struct node_object *n,
 	return ret;
 }
 
+/* A visitor that gets through excuses a closed port; see ports.c. */
+static uint64_t
+ports_without_excuse(const struct node_object *n)
+{
+	uint64_t ret = 0;
+
+	if (checks_fail_for(n, PROBLEM_PORT_BLOCKED, "80"))
+		ret |= PORTS_HTTP;
+	if (checks_fail_for(n, PROBLEM_PORT_BLOCKED, "443"))
+		ret |= PORTS_HTTPS;
+	return ret;
+}
+
 struct address_facts
 address_plan_facts(const struct address_plan *x, const struct controllers *m,
 		   const struct node_object *n, const char *address)
@@ -312,8 +325,7 @@ address_plan_facts(const struct address_plan *x, const struct controllers *m,
 	    (s->generation == generation || !str_eq(s->node_id, n->head.id)))
 		ret = s->facts;
 	/* The probes miss a firewall that admits only the cluster's hosts. */
-	if (checks_stored(n, PROBLEM_PORT_BLOCKED) != NULL)
-		ret.blocked = ports_with(m, n, PORT_CLOSED);
+	ret.blocked = ports_with(m, n, PORT_CLOSED) & ports_without_excuse(n);
 	ret.admitted = ports_with(m, n, PORT_OPEN);
 	ret.loses_visitors = checks_stored(n, PROBLEM_VISITORS_LOST) != NULL;
 	ret.is_open = checks_down_host(m, n->head.id) == DOWN_HOST_OPEN;

@@ -50,6 +50,15 @@ checks_stored(const struct node_object *n, const char *check)
 	return NULL;
 }
 
+bool
+checks_fail_for(const struct node_object *n, const char *check,
+		const char *subject)
+{
+	const struct check_verdict *v = checks_stored(n, check);
+
+	return v != NULL && strings_has(&v->subjects, subject);
+}
+
 enum down_host
 checks_down_host(const struct controllers *m, const char *node_id)
 {
@@ -74,10 +83,14 @@ verdict_is_valid(const struct checks_report *r, const struct check_verdict *v)
 	for (uint32_t i = 0; i < v->peers.count; i++)
 		if (strlen(str_or(v->peers.v[i], "")) != ID_LEN)
 			return false;
+	for (uint32_t i = 0; i < v->subjects.count; i++)
+		if (strlen(str_or(v->subjects.v[i], "")) > ID_LEN)
+			return false;
 	return checks_verdict_in(r, v->check) == v && is_short(v->check) &&
 	       is_short(v->cause) && is_short(v->remedy) &&
 	       str_empty(v->cause) == str_empty(v->remedy) &&
-	       v->peers.count <= CHECK_PEERS_MAX;
+	       v->peers.count <= CHECK_PEERS_MAX &&
+	       v->subjects.count <= CHECK_SUBJECTS_MAX;
 }
 
 static bool
@@ -102,24 +115,27 @@ store_verdict(struct plan *p, const struct node_object *n,
 	      const struct check_verdict *v)
 {
 	const struct check_verdict *had = checks_stored(n, v->check);
+	const int64_t since = had != NULL ? had->since : p->now.wall_ns;
 	struct node_object *to;
 	struct check_verdict *added;
 	uint32_t kept = 0;
 
-	if ((had == NULL) == str_empty(v->cause) ||
-	    (had == NULL && n->failed_checks.count >= CHECKS_MAX))
+	if (had != NULL ? !str_empty(v->cause) &&
+				  strings_equal(&had->subjects, &v->subjects)
+			: str_empty(v->cause) ||
+				  n->failed_checks.count >= CHECKS_MAX)
 		return;
 	to = plan_node_edit(p, n);
 	for (uint32_t i = 0; i < to->failed_checks.count; i++)
 		if (!str_eq(to->failed_checks.v[i].check, v->check))
 			to->failed_checks.v[kept++] = to->failed_checks.v[i];
 	to->failed_checks.count = kept;
-	if (had != NULL)
+	if (str_empty(v->cause))
 		return;
 	added = array_add(&to->failed_checks, object_arena(to));
 	model_copy(&check_verdict_type, v, object_arena(to), added);
 	added->age_ms = 0;
-	added->since = p->now.wall_ns;
+	added->since = since;
 }
 
 struct checker {

@@ -10,6 +10,8 @@
 #include "core/api/feature_node.h"
 #include "core/protocol/host_check.h"
 
+#define PROBLEM_TASK_STOPPED "task-stopped"
+
 extern const struct feature checks_feature;
 
 /* ---- for the parts of other features ------------------------------------- */
@@ -45,6 +47,11 @@ int64_t checks_ports_proved_at(const struct search *s, const char *node_id);
 enum port_verdict checks_port_verdict(const struct controllers *m,
 				      const char *node_id, uint16_t port,
 				      int protocol);
+
+/* Returns whether the tables have a failure of this check for a task's ID or a
+ * port's number. */
+bool checks_fail_for(const struct node_object *n, const char *check,
+		     const char *subject);
 
 enum down_host { DOWN_HOST_UNKNOWN, DOWN_HOST_CLOSED, DOWN_HOST_OPEN };
 /* Returns whether a node that is down still takes connections for routes. */

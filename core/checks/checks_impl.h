@@ -13,11 +13,11 @@
 #define PROBLEM_PORT_BLOCKED "port-blocked"
 #define PROBLEM_VISITORS_LOST "visitors-lost"
 #define PROBLEM_OVERLAY_BROKEN "overlay-broken"
-#define PROBLEM_TASK_STOPPED "task-stopped"
 
 #define CHECKS_MAX 16	    /* in a report */
 #define CHECK_TEXT_MAX 2000 /* of a cause or a remedy */
 #define CHECK_PEERS_MAX 128
+#define CHECK_SUBJECTS_MAX HOST_CHECK_PORTS_MAX
 
 /* Sent from a node to the leader. Checks that have no verdict yet are
  * omitted. */

@@ -43,6 +43,7 @@ struct node_checks {
 
 	/* The run that the driver has, or had last. */
 	bool runs, peer_has_sent, checks_programs;
+	bool knew_ports; /* a new daemon's first order may lack them */
 	uint64_t began_ms, slow_ms, runtime_ms;
 	struct arena run_arena;
 	struct host_check_order order;
@@ -297,11 +298,14 @@ begin_run(struct feature_node *n)
 		ports_choose(n, &self->histories, &o);
 	if (n->has_networks)
 		exposed_choose(n, &o);
+	self->knew_ports = n->has_networks;
 	self->has_new_ports = false;
 	if (o.ports.count > 0)
 		choose_peer(n, &o);
+	/* After a miss both callers try, so that one visitor excuses both. */
 	o.awaits_peer = o.ports.count > 0 && self->peer[0] != '\0' &&
-			(is_slow || ports_rely_on_peer(&self->histories));
+			(is_slow || self->ports.evidence.misses > 0 ||
+			 ports_rely_on_peer(&self->histories));
 	if (n->has_networks && agent_proxy(n->agent).serves)
 		o.ingress = view_mesh(n->view).leg;
 	o.tries_runtime = (o.has_tasks && n->now.mono_ms >= self->runtime_ms) ||
@@ -380,7 +384,7 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 	struct check_verdict failure = { 0 };
 	struct ports_verdict v;
 
-	if (self->order.ports.count == 0 && n->has_networks) {
+	if (self->order.ports.count == 0 && self->knew_ports) {
 		note_needless(n, CHECK_PORTS);
 		return;
 	}
@@ -398,6 +402,11 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 						     n->arena)
 				  : words_of_ports(&v, &r->firewall, self->peer,
 						   n->arena);
+		for (uint32_t i = 0; i < v.dropped.count; i++)
+			strings_add(
+				&failure.subjects, n->arena,
+				arena_printf(n->arena, "%u",
+					     (unsigned)v.dropped.v[i].number));
 		self->ports.unfit = v.dropped.count > 0
 					    ? "drops connections to its ports"
 					    : NULL;
@@ -412,6 +421,10 @@ judge_programs(struct feature_node *n, const struct host_check_result *r)
 
 	if (r->stopped.count > 0)
 		failure = words_of_stopped(r, n->arena);
+	for (uint32_t i = 0; i < r->stopped.count && i < CHECK_SUBJECTS_MAX;
+	     i++)
+		strings_add(&failure.subjects, n->arena,
+			    r->stopped.v[i].task_id);
 	note(n, CHECK_PROGRAMS,
 	     r->stopped.count > 0 ? CHECK_MISSED : CHECK_PASSED, &failure);
 }
@@ -424,7 +437,7 @@ judge_visitors(struct feature_node *n, const struct host_check_result *r)
 	struct check_verdict failure = { 0 };
 	enum check_outcome outcome;
 
-	if (str_empty(self->order.ingress) && n->has_networks) {
+	if (str_empty(self->order.ingress) && self->knew_ports) {
 		self->visits = (struct visitors){ 0 };
 		note_needless(n, CHECK_VISITORS);
 		return;

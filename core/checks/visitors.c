@@ -5,7 +5,8 @@
  * An address of the host is stuck if a caller repeats its SYN there without a
  * response, and no caller gets through. A scanner does not repeat. A firewall
  * drops unknown callers on purpose, so its drops count only for callers that
- * got through recently.
+ * got through recently. A caller does not get through either if most of its
+ * new connections stall, as on a path that drops large packets.
  */
 #include <stdio.h>
 #include <string.h>
@@ -54,6 +55,23 @@ follow_addresses(struct visitors *h, const struct host_check_order *o)
 }
 
 static bool
+stalls(const struct visit *caller, const struct host_check_result *r)
+{
+	uint32_t completed = 0, stalled = 0;
+
+	for (uint32_t i = 0; i < r->visits.count; i++) {
+		const struct visit *v = &r->visits.v[i];
+
+		if (!str_eq(v->from, caller->from) ||
+		    !str_eq(v->to, caller->to))
+			continue;
+		completed += v->is_completed;
+		stalled += v->is_stalled;
+	}
+	return stalled > 0 && 2 * stalled >= completed;
+}
+
+static bool
 has_served(struct visitors *h, const struct door *d,
 	   const struct host_check_result *r)
 {
@@ -63,7 +81,8 @@ has_served(struct visitors *h, const struct door *d,
 		const struct visit *v = &r->visits.v[i];
 		struct ip from = { 0 };
 
-		if (!v->is_completed || !str_eq(v->to, d->address))
+		if (!v->is_completed || !str_eq(v->to, d->address) ||
+		    stalls(v, r))
 			continue;
 		found = true;
 		if (!is_known(h, v->from, &from))
@@ -82,9 +101,11 @@ find_stuck(const struct visitors *h, const struct door *d,
 	for (uint32_t i = 0; i < r->visits.count; i++) {
 		const struct visit *v = &r->visits.v[i];
 
-		if (v->is_repeated && str_eq(v->to, d->address) &&
-		    (v->is_answered || !h->wants_answers ||
-		     is_known(h, v->from, &ignored)))
+		if (!str_eq(v->to, d->address))
+			continue;
+		if (v->is_stalled ||
+		    (v->is_repeated && (v->is_answered || !h->wants_answers ||
+					is_known(h, v->from, &ignored))))
 			return v;
 	}
 	return NULL;

@@ -64,6 +64,17 @@ words_of_stopped(const struct host_check_result *r, struct arena *a)
 struct check_verdict
 words_of_visit(const struct visit *v, struct arena *a)
 {
+	if (v->is_stalled)
+		return (struct check_verdict){
+			.cause = arena_printf(
+				a,
+				"clients cannot reach %s on {0}: %s connects, "
+				"but the responses to it get lost",
+				v->to, v->from),
+			.remedy =
+				"check the MTU of {0} against its provider's, "
+				"and allow ICMP in its firewall" ONE_VISITOR
+		};
 	if (v->is_answered)
 		return (struct check_verdict){
 			.cause = arena_printf(

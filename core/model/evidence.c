@@ -12,7 +12,8 @@ TYPE(check_verdict, "CheckVerdict",
 	STRING(remedy, "Remedy", 3, 0),
 	STRINGS(peers, "Peers", 4, 0),
 	U64(age_ms, "AgeMs", 5, 0),
-	TIME(since, "Since", 6, 0));
+	TIME(since, "Since", 6, 0),
+	STRINGS(subjects, "Subjects", 7, INTERNAL));
 #undef THIS
 
 /* An urgent check of ports, proxy or task fails within 2.5 s, which leaves half

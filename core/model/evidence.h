@@ -56,8 +56,9 @@ struct check_verdict {
 	const char *check;	    /* the kind of problem that a failure is */
 	const char *cause, *remedy; /* empty: it has passed */
 	struct strings peers; /* the IDs of nodes; "{1}" in cause names them */
-	uint64_t age_ms;      /* in reports: see evidence_age_ms() */
-	int64_t since;	      /* in the tables: by the leader's clock */
+	struct strings subjects; /* the ports or tasks that have failed */
+	uint64_t age_ms;	 /* in reports: see evidence_age_ms() */
+	int64_t since;		 /* in the tables: by the leader's clock */
 };
 extern const struct type check_verdict_type;
 

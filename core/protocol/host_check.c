@@ -31,7 +31,8 @@ TYPE(exposed_port, "ExposedPort",
 LOCAL_TYPE(checked_program, "CheckedProgram",
 	STRING(task, "Task", 1, 0),
 	I64(pid, "PID", 2, 0),
-	STRING(stopped, "Stopped", 3, 0));
+	STRING(stopped, "Stopped", 3, 0),
+	STRING(task_id, "TaskID", 4, 0));
 #undef THIS
 
 #define THIS struct visit
@@ -41,7 +42,8 @@ LOCAL_TYPE(visit, "Visit",
 	BOOL(is_completed, "IsCompleted", 3, 0),
 	BOOL(is_repeated, "IsRepeated", 4, 0),
 	BOOL(is_answered, "IsAnswered", 5, 0),
-	STRING(device, "Device", 6, 0));
+	STRING(device, "Device", 6, 0),
+	BOOL(is_stalled, "IsStalled", 7, 0));
 #undef THIS
 
 #define THIS struct host_check_order

@@ -57,6 +57,7 @@ struct checked_program {
 	const char *task; /* its name */
 	int64_t pid;
 	const char *stopped; /* in the result: PIDs, between spaces */
+	const char *task_id;
 };
 
 /* A connection to the proxy that was opened from outside the cluster. */
@@ -64,6 +65,7 @@ struct visit {
 	const char *from, *to; /* addresses */
 	bool is_completed;
 	bool is_repeated; /* the caller has sent its SYN again */
+	bool is_stalled;  /* it has completed, but the responses get lost */
 	/* The rest is only known with wants_answers. */
 	bool is_answered;
 	const char *device; /* of the route to the caller */

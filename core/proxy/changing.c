@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "core/base/str.h"
+#include "core/checks/checks.h"
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/model/compose_names.h"
@@ -28,6 +29,17 @@ changing_is_news(const struct task *before, const struct task *after)
 	       after->status.applied_at != before->status.applied_at;
 }
 
+/* A suspended program still accepts connections, so only a sample can tell. */
+static bool
+is_suspended(const struct state *s, const struct task *t)
+{
+	const struct node_object *n =
+		state_get(s, OBJECT_NODE, str_or(t->node_id, ""));
+
+	return n != NULL && task_is_wanted(t) &&
+	       checks_fail_for(n, PROBLEM_TASK_STOPPED, t->head.id);
+}
+
 /* A site may depend on any service of its stack. */
 static bool
 is_changing(struct plan *p, const struct service *s)
@@ -39,6 +51,7 @@ is_changing(struct plan *p, const struct service *s)
 	for (size_t i = 0; i < all.count && s->job == NULL; i++) {
 		const struct task_status *x = &all.v[i]->status;
 
+		ret |= is_suspended(p->m->state, all.v[i]);
 		if (x->state < TASK_RUNNING ||
 		    llabs(p->now.wall_ns - x->applied_at) >= RECENT_NS)
 			continue;

@@ -4,12 +4,15 @@
 #include <linux/if_ether.h>
 #include <netinet/in.h>
 
+#include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/model/proxy/proxy.h"
 #include "exec/os/fs.h"
 #include "net/doctor/tap.h"
 #include "net/netlink/link.h"
+#include "net/netlink/nl.h"
 #include "net/netlink/route.h"
+#include "net/netlink/tcp.h"
 
 #define QUEUE_BYTES (512 << 10) /* for about a thousand packets */
 
@@ -117,6 +120,31 @@ read_handshakes(int fd, int bridge, const struct host_check_order *o,
 				(struct handshake){ s, .link = at.sll_ifindex };
 }
 
+static bool
+is_socket_of(const struct handshake *h, const struct tcp_socket *s)
+{
+	return ip_is_v4(&s->remote) && ip_v4(&s->remote) == h->syn.from &&
+	       s->remote_port == h->syn.from_port &&
+	       s->local_port == h->syn.to_port;
+}
+
+/* A path that drops large packets lets the handshake through. */
+static void
+mark_stalled(struct handshakes *all)
+{
+	owned(nl_closep) struct nl *nl = NULL;
+	struct tcp_sockets stalled = { 0 };
+	struct err ignored;
+
+	if (all->count == 0 || nl_open(NETLINK_SOCK_DIAG, &nl, &ignored) < 0)
+		return;
+	(void)nl_tcp_find_stalled(nl, &stalled, &ignored);
+	for (struct handshake *h = all->v; h < all->v + all->count; h++)
+		for (size_t i = 0; i < stalled.count; i++)
+			h->visit.is_stalled |= is_socket_of(h, &stalled.v[i]);
+	mem_free(stalled.v);
+}
+
 static const char *
 text_of(uint32_t address, struct arena *a)
 {
@@ -159,6 +187,7 @@ visits_check(int *fd, struct doctor_run *run, const struct host_check_order *o,
 		read_handshakes(*fd,
 				link_find(run->host, run->bridge, &ignored), o,
 				&all);
+	mark_stalled(&all);
 	for (struct handshake *h = all.v; h < all.v + all.count; h++) {
 		h->visit.from = text_of(h->syn.from, &run->arena);
 		h->visit.to = text_of(h->syn.to, &run->arena);

@@ -17,6 +17,11 @@
 #define OPEN_STATES                                                            \
 	(1U << TCP_ESTABLISHED | 1U << TCP_SYN_SENT | 1U << TCP_FIN_WAIT1 |    \
 	 1U << TCP_FIN_WAIT2 | 1U << TCP_CLOSE_WAIT)
+#define SENDING_STATES                                                         \
+	(1U << TCP_ESTABLISHED | 1U << TCP_FIN_WAIT1 | 1U << TCP_CLOSE_WAIT |  \
+	 1U << TCP_LAST_ACK | 1U << TCP_CLOSING)
+#define TIMER_RETRANSMIT 1 /* see idiag_timer in sock_diag(7) */
+#define STALLED_RETRANSMISSIONS 2
 
 struct search {
 	bool (*matches)(void *ctx, const struct tcp_socket *s);
@@ -38,6 +43,8 @@ read_socket(const struct nlmsghdr *h, struct tcp_socket *ret)
 		.remote_port = ntohs(m.id.idiag_dport),
 		.family = m.idiag_family,
 		.state = m.idiag_state,
+		.retransmissions =
+			m.idiag_timer == TIMER_RETRANSMIT ? m.idiag_retrans : 0,
 		.device = m.id.idiag_if,
 		.cookie = { m.id.idiag_cookie[0], m.id.idiag_cookie[1] },
 	};
@@ -88,6 +95,21 @@ nl_tcp_find(struct nl *nl,
 	    struct tcp_sockets *ret, struct err *e)
 {
 	return find(nl, &(struct search){ matches, ctx, ret, OPEN_STATES }, e);
+}
+
+static bool
+is_stalled(void *ctx, const struct tcp_socket *s)
+{
+	(void)ctx;
+	return s->retransmissions >= STALLED_RETRANSMISSIONS;
+}
+
+int
+nl_tcp_find_stalled(struct nl *nl, struct tcp_sockets *ret, struct err *e)
+{
+	return find(nl,
+		    &(struct search){ is_stalled, NULL, ret, SENDING_STATES },
+		    e);
 }
 
 static bool

@@ -95,8 +95,10 @@ def test_an_address_is_dead_only_if_it_fails_while_others_answer():
         check(listed(m, "dns-record-dead") == [], "a false alarm")
         for h in c.hosts[:2]:
             drop(h)
-        problem = wait_for("the problem", lambda: listed(m, "dns-record-dead"), 60)[0]
-        check_in(f"{w.ip} points to {w.name}, which does not answer", problem["Cause"])
+        # The hosts notice at different times that the other two answer again.
+        cause = f"{HOST}: the A record {w.ip} points to {w.name}, which does not answer"
+        wait_for("the problem", lambda: [p["Cause"].startswith(cause)
+                                         for p in listed(m, "dns-record-dead")] == [True], 60)
         check_in("Sites down for some visitors", m.swarm("status", ok=None))
         routes.equal(health(*c.hosts), [200] * 3)
         drop(w)

@@ -24,6 +24,11 @@
 	{                                                                      \
 		from, to, .is_repeated = true, .is_answered = true             \
 	}
+#define STALLED(from, to)                                                      \
+	(struct visit)                                                         \
+	{                                                                      \
+		from, to, .is_completed = true, .is_stalled = true             \
+	}
 #define SCAN                                                                   \
 	(struct visit)                                                         \
 	{                                                                      \
@@ -69,6 +74,17 @@ T(a_firewall_may_drop_strangers_but_not_the_only_visitor)
 	OK(strstr(h.cause, "drops connections from " ANN) != NULL);
 	OK(runs(&h, 9, SCAN, SCAN));
 	OK(!runs(&h, 1, SERVED(BOT, OWN), SCAN));
+}
+
+T(stalled_connections_count_only_while_no_other_visitor_is_served)
+{
+	struct host h = { .addresses = { "", OWN, OWN } };
+
+	OK(!runs(&h, 9, STALLED(BOT, OWN), SERVED(ANN, OWN)));
+	OK(!runs(&h, 2, STALLED(ANN, OWN), SCAN));
+	OK(runs(&h, 1, STALLED(ANN, OWN), SERVED(ANN, OWN)));
+	OK(strstr(h.cause, ANN " connects, but the responses") != NULL);
+	OK(!runs(&h, 1, SERVED(ANN, OWN), SCAN));
 }
 
 T(lost_answers_count_for_each_address_and_any_caller)
