@@ -127,6 +127,7 @@ struct port_history {
 struct port_histories {
 	struct port_history v[HOST_CHECK_PORTS_MAX];
 	uint32_t count;
+	uint32_t peer_waits; /* see ports_await_first_peer() */
 };
 
 /* The ports that callers did not reach. */
@@ -148,6 +149,12 @@ void ports_choose(const struct feature_node *n, struct port_histories *h,
 bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
+/* A firewall may stop only other hosts, so a new daemon's own call must not end
+ * the failure that its predecessor has found. This withholds a pass until
+ * another host has called, for a few runs at most. */
+void ports_await_first_peer(struct port_histories *h, bool peer_has_sent,
+			    struct ports_verdict *v);
+bool ports_expect_first_peer(const struct port_histories *h);
 bool ports_rely_on_peer(const struct port_histories *h);
 void ports_forget_peer(struct port_histories *h);
 void ports_pack_exemptions(const struct port_histories *h, struct buf *out);

@@ -305,6 +305,7 @@ begin_run(struct feature_node *n)
 	/* After a miss both callers try, so that one visitor excuses both. */
 	o.awaits_peer = o.ports.count > 0 && self->peer[0] != '\0' &&
 			(is_slow || self->ports.evidence.misses > 0 ||
+			 ports_expect_first_peer(&self->histories) ||
 			 ports_rely_on_peer(&self->histories));
 	if (n->has_networks && agent_proxy(n->agent).serves)
 		o.ingress = view_mesh(n->view).leg;
@@ -393,6 +394,9 @@ judge_ports(struct feature_node *n, const struct host_check_result *r)
 		ports_pack_exemptions(&self->histories, &row);
 		n->store(n, &row);
 	}
+	if (self->order.insiders.count > 1)
+		ports_await_first_peer(&self->histories, self->peer_has_sent,
+				       &v);
 	/* A previous holder that still has the address would call itself. */
 	if (self->order.awaits_peer && !ports_rely_on_peer(&self->histories))
 		self->calls_own_address = !self->calls_own_address;

@@ -16,6 +16,7 @@
 #include "core/model/proxy/proxy.h"
 
 #define LOOPBACK_BYTE 127
+#define PEER_WAITS_MAX 3
 #define EXEMPTION_BYTES 3 /* a port and a caller */
 
 static struct port_history *
@@ -95,7 +96,7 @@ ports_choose(const struct feature_node *n, struct port_histories *h,
 {
 	const size_t count = agent_ports(n->agent, NULL, 0);
 	struct host_port *all = arena_array(n->arena, count, sizeof(*all));
-	struct port_histories next = { 0 };
+	struct port_histories next = { .peer_waits = h->peer_waits };
 
 	o->ports.v = arena_array(n->arena, HOST_CHECK_PORTS_MAX,
 				 sizeof(*o->ports.v));
@@ -171,6 +172,25 @@ ports_judge(struct port_histories *all, const struct host_check_result *r,
 	if (ret->dropped.count + ret->lost.count > 0)
 		ret->outcome = CHECK_MISSED;
 	return changed;
+}
+
+bool
+ports_expect_first_peer(const struct port_histories *h)
+{
+	return h->peer_waits < PEER_WAITS_MAX;
+}
+
+void
+ports_await_first_peer(struct port_histories *h, bool peer_has_sent,
+		       struct ports_verdict *v)
+{
+	if (peer_has_sent)
+		h->peer_waits = PEER_WAITS_MAX;
+	if (!ports_expect_first_peer(h))
+		return;
+	h->peer_waits++;
+	if (v->outcome == CHECK_PASSED)
+		v->outcome = CHECK_NOT_RUN;
 }
 
 bool

@@ -48,6 +48,27 @@ T(a_syn_that_is_lost_counts_only_if_earlier_ones_arrived)
 	EQ(run(&h, ANSWERED, NONE, false), CHECK_PASSED);
 }
 
+static enum check_outcome
+first_outcome(struct port_histories *h, bool peer_has_sent)
+{
+	struct ports_verdict v = { .outcome = CHECK_PASSED };
+
+	ports_await_first_peer(h, peer_has_sent, &v);
+	return v.outcome;
+}
+
+T(a_new_daemon_waits_a_few_runs_for_another_host)
+{
+	struct port_histories heard = HISTORY, unheard = HISTORY;
+
+	EQ(first_outcome(&heard, false), CHECK_NOT_RUN);
+	EQ(first_outcome(&heard, true), CHECK_PASSED);
+	EQ(first_outcome(&heard, false), CHECK_PASSED);
+	for (int i = 0; i < 3; i++)
+		EQ(first_outcome(&unheard, false), CHECK_NOT_RUN);
+	EQ(first_outcome(&unheard, false), CHECK_PASSED);
+}
+
 T(a_visitor_excuses_a_caller_until_that_works_again)
 {
 	struct port_histories h = HISTORY, stored = { 0 };
