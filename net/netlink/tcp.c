@@ -20,7 +20,7 @@
 #define SENDING_STATES                                                         \
 	(1U << TCP_ESTABLISHED | 1U << TCP_FIN_WAIT1 | 1U << TCP_CLOSE_WAIT |  \
 	 1U << TCP_LAST_ACK | 1U << TCP_CLOSING)
-#define TIMER_RETRANSMIT 1 /* see idiag_timer in sock_diag(7) */
+#define TIMER_KEEPALIVE 2 /* see idiag_timer in sock_diag(7) */
 #define STALLED_RETRANSMISSIONS 2
 
 struct search {
@@ -44,7 +44,7 @@ read_socket(const struct nlmsghdr *h, struct tcp_socket *ret)
 		.family = m.idiag_family,
 		.state = m.idiag_state,
 		.retransmissions =
-			m.idiag_timer == TIMER_RETRANSMIT ? m.idiag_retrans : 0,
+			m.idiag_timer != TIMER_KEEPALIVE ? m.idiag_retrans : 0,
 		.device = m.id.idiag_if,
 		.cookie = { m.id.idiag_cookie[0], m.id.idiag_cookie[1] },
 	};

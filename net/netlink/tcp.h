@@ -13,7 +13,7 @@ struct tcp_socket {
 	uint16_t local_port, remote_port;
 	uint8_t family;
 	uint8_t state;		 /* TCP_* of netinet/tcp.h */
-	uint8_t retransmissions; /* since the last acknowledgement */
+	uint8_t retransmissions; /* or probes, since the last acknowledgement */
 	uint32_t device, cookie[2];
 };
 /* A growing list. Free v with mem_free(). */
