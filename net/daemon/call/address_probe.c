@@ -116,6 +116,10 @@ finish(struct connection *http, struct connection *https)
 	if (https->fd >= 0 && https->is_open && !hangs)
 		https->of->passed |= PORTS_HTTPS;
 	fs_closep(&http->fd);
+	/* HAProxy would log a reset as a failed handshake. */
+	if (https->fd >= 0)
+		(void)setsockopt(https->fd, SOL_SOCKET, SO_LINGER,
+				 &(struct linger){ 0 }, sizeof(struct linger));
 	fs_closep(&https->fd);
 }
 
