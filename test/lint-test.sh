@@ -56,6 +56,8 @@ plant message_macro 'reads a message' core/base/mem.c \
 	'#define WAITS "it waits"\nbool x = strstr(str_or(t, ""), WAITS);\n'
 plant message_field 'reads a message' core/base/mem.c \
 	'bool x = str_eq(t->status.err, "gone");\n'
+plant tags 'has tag 7 twice' core/base/mem.c \
+	'TYPE(x, "X",\n\tBOOL(a, "A", 7, 0),\n\tBOOL(b, "B", 7, 0));\n'
 plant query 'write the query with' net/cli/x.c \
 	'/* x.c - x. */\nconst char *x = "/nodes?usage=true";\n'
 plant mode_test 'add a row' core/base/mem.c \

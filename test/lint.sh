@@ -240,6 +240,15 @@ grep -nE -e '->(state = VOLUME_|was_epoch = )' \
 grep -nE '"([^" ]*[?&][A-Za-z_%-]+=|[^" ]+[?&]")' $(echo "$sources" | grep '^net/cli/') /dev/null |
 	sed 's/^/lint: write the query with cli_path(): /' | grep . && bad=1
 
+# The tags of a table are unique. The unit tests reach only the stored tables
+# and the messages.
+awk -F ', *' '
+	/^[A-Z_]*TYPE\(/ { in_table = 1; split("", seen) }
+	in_table && $2 ~ /^"/ && $3 ~ /^[0-9]+$/ && seen[$3]++ {
+		print "lint: " FILENAME ":" FNR ": the table has tag " $3 " twice"
+	}
+	/;$/ { in_table = 0 }' $sources | grep . && bad=1
+
 "$here/test/lint-remedies.py" $(chosen $sources) || bad=1
 
 # Decisions read codes, not messages (core/model/reason/reason.h). So nothing is
