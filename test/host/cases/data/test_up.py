@@ -330,7 +330,8 @@ def test_no_other_checkout_or_command_takes_data_away():
         sh(p, "db", "echo own >/d/README")
         check("README" not in p.swarm("up"), "without an edit, there is no conflict")
         p.swarm("down")
-        check_in('interpreted as "docker stack deploy"', p.stack("deploy", "-q", "--resolve-image", "never"))
+        check_in("because the stack was deployed that way",
+                 p.stack("deploy", "-q", "--resolve-image", "never"))
         check(sh(p, "db", "cat /d/README") == "own", "a stack file finds the volume")
         write(p, db=db, dump=service("./data:/all:ro"))
         check_in("would not contain the data of ./data/db", p.swarm("up", ok=False))

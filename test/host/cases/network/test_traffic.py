@@ -77,7 +77,7 @@ def test_errors_are_a_problem_until_requests_succeed():
                             ("sleep/100", "clients are timing out")):
             with Visits(m, path, 0.5):
                 check_in(cause, problem(m, "route-failing")["Cause"])
-            check(rows(m)[URL[:-1]]["State"] == "down", rows(m))
+            check(rows(m)[URL[:-1]]["State"] == "partial", "its other pages work")
             with by_hand(m, "route-failing", "service logs"), Visits(m, "", 5):
                 wait_well(m)
 
