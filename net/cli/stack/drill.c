@@ -106,17 +106,45 @@ poll_drill(struct wait *wait, struct err *e)
 	return WAIT_RUNNING;
 }
 
+/* Returns WAIT_RUNNING while any restore test runs. The cluster starts them by
+ * itself, above all after a first backup, and runs one at a time. */
+static int
+poll_others(struct wait *wait, struct err *e)
+{
+	struct watch *w = container_of(wait, struct watch, wait);
+	struct arena *a = &wait->cli->arena;
+	json_auto_t *all = NULL;
+	const int r = cli_get(wait->cli, "/drills", &all, e);
+	const char *text = "";
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (!has_ended(json_array_get(all, i)))
+			text = arena_printf(
+				a,
+				"waiting for the restore test of %s to end\n",
+				tree_str(json_array_get(all, i), "Stack"));
+	if (!w->is_quiet)
+		screen_show(&wait->screen, cli_clean(a, text), a);
+	return str_empty(text) ? CLI_OK : WAIT_RUNNING;
+}
+
 static int
 cmd_backup_drill(struct cli *cli, const struct parsed *p)
 {
 	struct watch w = { { cli, poll_drill, .see = SEE },
 			   .is_quiet = flag_bool(p, "quiet") };
+	struct watch others = { { cli, .poll = poll_others },
+				.is_quiet = w.is_quiet };
 	const bool cancels = flag_bool(p, "cancel");
+	const bool waits = !cancels && !flag_bool(p, "detach");
 	owned(buf_fini) struct buf body = { 0 };
 	const char *filter, *filters = NULL;
 	struct err e = { 0 };
 
-	if (stack_name(cli, p, &w.stack, &e) < 0)
+	if (stack_name(cli, p, &w.stack, &e) < 0 ||
+	    (waits && wait_until(&others.wait, &e) < 0))
 		return cli_fail_err(cli, &e);
 	filter = arena_printf(&cli->arena, "stack=%s", w.stack);
 	if (cli_filters(cli, &(struct strings){ &filter, 1 }, &filters, &e) <
@@ -128,9 +156,7 @@ cmd_backup_drill(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	w.path = cli_path(cli, "/drills",
 			  &(struct params){ .filters = filters });
-	return cancels || flag_bool(p, "detach")
-		       ? CLI_OK
-		       : wait_run(&w.wait, WAIT_BY_SIGNAL);
+	return waits ? wait_run(&w.wait, WAIT_BY_SIGNAL) : CLI_OK;
 }
 
 /* ---- drills -------------------------------------------------------------- */
