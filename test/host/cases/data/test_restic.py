@@ -419,7 +419,8 @@ def test_restores_by_time_by_name_and_after_a_removal():
 
         worker.power_off()
         says(m, "data-away", "problems")
-        m.swarm(*restore, "--at", first)
+        check_in("may still accept writes", m.swarm(*restore, "--at", first, ok=False))
+        m.swarm(*restore, "--at", first, "--accept", "data:db")
         log(home(c, "db"), "db", "start start")
         worker.boot()
         wait_for("the old copy is kept", lambda: glob.glob(worker.root + "/volumes/~former*"))

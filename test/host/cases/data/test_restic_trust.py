@@ -34,7 +34,7 @@ def damage_and_salvage(c, restic):
     damage(largest(target, "data/*"))
     restore = "volume", "restore", "db"
     check_in("--salvage", m.swarm(*restore, ok=False))
-    check_in("--repair db", problem(m, "backup-damaged"))
+    check_in(f"backup db --on {m.name} --repair", problem(m, "backup-damaged"))
     check_in(".damaged: 1,", m.swarm(*restore, "--salvage", "--as", "rest", ok=False))
     sound = set("abc") & set(os.listdir(path(m, "rest")))
     check(len(sound) == 2, sound)
@@ -172,7 +172,7 @@ def test_a_failed_dump_or_an_emptied_volume_displaces_no_backup():
             os.remove(path(m, "db", name))
         for _ in range(2):
             check_in("WARNING", m.swarm("volume", "backup", "db"))
-        check_in("--accept db", problem(m, "backup-shrunk"))
+        check_in(f"db --on {m.name} --accept", problem(m, "backup-shrunk"))
         check(len(ids(m, "db")) == 3, "all are kept")
         follow(m, "backup-shrunk", "--accept")
         m.swarm("volume", "backup", "db")

@@ -77,8 +77,9 @@ def restart_alone(c, works):
         works()
 
 
-def is_well(m):
-    becomes([], lambda: m.ask("GET", "/swarm/problems").json())
+def is_well(m, *but):
+    becomes(list(but), lambda: [(p["Kind"], p["Name"])
+                                for p in m.ask("GET", "/swarm/problems").json()])
 
 
 # ---- a PHP site behind nginx ----
@@ -113,7 +114,7 @@ def site(hosts):
         drain_each(c, lambda: shows("version 2: ann bob"), "/mnt/site/")
         restart_alone(c, lambda: shows("version 2: ann bob"))
         check(get(url + "uploads/bob") == "signed", "the uploads are there")
-        is_well(m)
+        is_well(m, *[("standby-missing", "/mnt/site/uploads")] * (hosts > 1))
 
 
 @long
