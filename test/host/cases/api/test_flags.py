@@ -88,6 +88,8 @@ ANSWERS = [
     ("GET /swarm/unlockkey", {"UnlockKey": "SWMKEY-1-k"}),
     ("GET /swarm", SWARM_OBJECT), ("POST /swarm/init", "m" * 25),
     ("POST /networks/create", {"Id": "n" * 25}),
+    ("POST /volumes/create", {"Name": "vol", "Labels": {"a": "b", "c": ""},
+                              "Options": {"type": "nfs", "device": ":/a", "o": "addr=::1,rw"}}),
     ("POST ", {"ID": "s" * 25, "Warnings": None}),
 ]
 

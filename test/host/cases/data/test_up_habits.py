@@ -10,7 +10,7 @@ import backups
 import registry
 from cluster import Cluster
 from data import IMAGE, home, load_declaring, standby
-from node import check, check_in, long, wait_for
+from node import check, check_in, long, of_stack_deploy, wait_for
 from project import Project
 from team import Team, image, tar
 from team import service as team_service
@@ -123,6 +123,7 @@ def test_a_migration_runs_when_it_is_needed_and_only_then():
 
 
 @long
+@of_stack_deploy
 def test_a_deployers_preview_has_the_level_that_up_has_given():
     project = {"x-swarm-meaning": "compose", "services": {
         "db": team_service(volumes=["./data:/d"]),

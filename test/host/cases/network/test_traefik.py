@@ -41,8 +41,11 @@ def test_routes_from_labels_keep_their_guards():
         deploy(m, text, "--routes-from-labels")
         routes.wait_status(m, URL, 200, login)
         check(routes.get(m, URL).status == 401, "no password is needed")
-        deploy(m, m.swarm("stack", "config", "--routes-from-labels", "-c", "-",
-                          stdin=text.encode()).replace("$", "$$"), "--dry-run")
+        converted = m.swarm("stack", "config", "--routes-from-labels", "-c", "-",
+                            stdin=text.encode()).replace("$", "$$")
+        check(deploy(m, converted, "--dry-run", ok=False).splitlines() == [
+            "s_web: deploy.labels[swarm.routes-from-labels]: true -> (none)",
+            "s_web: no task is replaced"], "the routes are the same")
         deploy(m, text.replace("10.0.0.0", "11.0.0.0"), "--routes-from-labels")
         routes.wait_status(m, URL, 403, login)
 
