@@ -145,12 +145,12 @@ const char *ports_address(const struct host_port *p, struct arena *a);
 /* Puts the ports that this node has open into o. */
 void ports_choose(const struct feature_node *n, struct port_histories *h,
 		  struct host_check_order *o);
-/* Returns whether is_exempt has changed for any port. */
+/* Returns whether the row of ports_pack_exemptions() has changed. */
 bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
 /* A firewall may stop only other hosts, so a new daemon's own call must not end
- * the failure that its predecessor has found. This withholds a pass until
+ * the failure that its predecessor has stored. This then withholds a pass until
  * another host has called, for a few runs at most. */
 void ports_await_first_peer(struct port_histories *h, bool peer_has_sent,
 			    struct ports_verdict *v);

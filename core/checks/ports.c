@@ -18,6 +18,8 @@
 #define LOOPBACK_BYTE 127
 #define PEER_WAITS_MAX 3
 #define EXEMPTION_BYTES 3 /* a port and a caller */
+#define PEER_MISSES                                                            \
+	255 /* in place of a caller: the other host misses the port */
 
 static struct port_history *
 find(struct port_histories *h, uint64_t number)
@@ -122,19 +124,20 @@ ports_choose(const struct feature_node *n, struct port_histories *h,
 
 /* ---- judging ------------------------------------------------------------- */
 
-/* Returns whether an excuse has changed. */
+/* Returns whether something that is stored has changed. */
 static bool
 take_sighting(struct port_history *h, enum caller c, enum sighting seen,
 	      bool has_visitor)
 {
-	const bool was_exempt = h->is_exempt[c];
+	const bool was_exempt = h->is_exempt[c], did_miss = h->misses[c];
 
 	if (seen == SIGHTING_ANSWERED)
 		h->is_exempt[c] = false;
 	else if (seen == SIGHTING_DROPPED && h->misses[c] && has_visitor)
 		h->is_exempt[c] = true;
 	h->misses[c] = seen == SIGHTING_DROPPED && !h->is_exempt[c];
-	return h->is_exempt[c] != was_exempt;
+	return h->is_exempt[c] != was_exempt ||
+	       (c == CALLER_PEER && h->misses[c] != did_miss);
 }
 
 bool
@@ -177,7 +180,7 @@ ports_judge(struct port_histories *all, const struct host_check_result *r,
 bool
 ports_expect_first_peer(const struct port_histories *h)
 {
-	return h->peer_waits < PEER_WAITS_MAX;
+	return h->peer_waits > 0;
 }
 
 void
@@ -185,10 +188,10 @@ ports_await_first_peer(struct port_histories *h, bool peer_has_sent,
 		       struct ports_verdict *v)
 {
 	if (peer_has_sent)
-		h->peer_waits = PEER_WAITS_MAX;
+		h->peer_waits = 0;
 	if (!ports_expect_first_peer(h))
 		return;
-	h->peer_waits++;
+	h->peer_waits--;
 	if (v->outcome == CHECK_PASSED)
 		v->outcome = CHECK_NOT_RUN;
 }
@@ -220,10 +223,12 @@ ports_pack_exemptions(const struct port_histories *h, struct buf *out)
 		for (unsigned c = 0; c < CALLER_COUNT; c++) {
 			const uint8_t row[EXEMPTION_BYTES] = {
 				(uint8_t)(h->v[i].number >> 8),
-				(uint8_t)h->v[i].number, (uint8_t)c
+				(uint8_t)h->v[i].number,
+				h->v[i].is_exempt[c] ? (uint8_t)c : PEER_MISSES
 			};
 
-			if (h->v[i].is_exempt[c])
+			if (h->v[i].is_exempt[c] ||
+			    (c == CALLER_PEER && h->v[i].misses[c]))
 				buf_put(out, row, sizeof(row));
 		}
 	buf_putc(out, 0); /* a row is never empty */
@@ -244,5 +249,7 @@ ports_unpack_exemptions(struct port_histories *all, struct bytes row)
 		}
 		if (h != NULL && row.p[at + 2] < CALLER_COUNT)
 			h->is_exempt[row.p[at + 2]] = true;
+		if (row.p[at + 2] == PEER_MISSES)
+			all->peer_waits = PEER_WAITS_MAX;
 	}
 }

@@ -59,8 +59,14 @@ first_outcome(struct port_histories *h, bool peer_has_sent)
 
 T(a_new_daemon_waits_a_few_runs_for_another_host)
 {
-	struct port_histories heard = HISTORY, unheard = HISTORY;
+	struct port_histories former = HISTORY, heard = { 0 }, unheard;
+	owned(buf_fini) struct buf row = { 0 };
 
+	EQ(first_outcome(&heard, false), CHECK_PASSED);
+	EQ(run(&former, SIGHTING_ANSWERED, DROPPED, false), CHECK_MISSED);
+	ports_pack_exemptions(&former, &row);
+	ports_unpack_exemptions(&heard, (struct bytes){ row.p, row.len });
+	unheard = heard;
 	EQ(first_outcome(&heard, false), CHECK_NOT_RUN);
 	EQ(first_outcome(&heard, true), CHECK_PASSED);
 	EQ(first_outcome(&heard, false), CHECK_PASSED);
