@@ -65,7 +65,8 @@ T(a_new_daemon_waits_a_few_runs_for_another_host)
 	EQ(first_outcome(&heard, false), CHECK_PASSED);
 	EQ(run(&former, SIGHTING_ANSWERED, DROPPED, false), CHECK_MISSED);
 	ports_pack_exemptions(&former, &row);
-	ports_unpack_exemptions(&heard, (struct bytes){ row.p, row.len });
+	ports_unpack_exemptions(&heard,
+				(struct bytes){ (uint8_t *)row.p, row.len });
 	unheard = heard;
 	EQ(first_outcome(&heard, false), CHECK_NOT_RUN);
 	EQ(first_outcome(&heard, true), CHECK_PASSED);
