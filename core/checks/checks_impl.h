@@ -150,8 +150,8 @@ bool ports_judge(struct port_histories *all, const struct host_check_result *r,
 		 bool peer_has_sent, struct arena *a,
 		 struct ports_verdict *ret);
 /* A firewall may stop only other hosts, so a new daemon's own call must not end
- * the failure that its predecessor has stored. This then withholds a pass until
- * another host has called, for a few runs at most. */
+ * the failure that its predecessor has stored. After such a failure, v does not
+ * pass until another host has called, or a few runs have gone by. */
 void ports_await_first_peer(struct port_histories *h, bool peer_has_sent,
 			    struct ports_verdict *v);
 bool ports_expect_first_peer(const struct port_histories *h);

@@ -18,8 +18,8 @@
 #define LOOPBACK_BYTE 127
 #define PEER_WAITS_MAX 3
 #define EXEMPTION_BYTES 3 /* a port and a caller */
-#define PEER_MISSES                                                            \
-	255 /* in place of a caller: the other host misses the port */
+/* Stored in place of a caller: another host cannot reach the port. */
+#define PEER_MISSES 255
 
 static struct port_history *
 find(struct port_histories *h, uint64_t number)

@@ -5,8 +5,8 @@
  * An address of the host is stuck if a caller repeats its SYN there without a
  * response, and no caller gets through. A scanner does not repeat. A firewall
  * drops unknown callers on purpose, so its drops count only for callers that
- * got through recently. A caller does not get through either if most of its
- * new connections stall, as on a path that drops large packets.
+ * got through recently. A caller does not get through either if at least half
+ * of its new connections stall, as on a path that drops large packets.
  */
 #include <stdio.h>
 #include <string.h>

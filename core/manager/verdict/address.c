@@ -117,8 +117,8 @@ is_open_elsewhere(const struct survey *v, const struct node_object *n,
 	return false;
 }
 
-/* Each new proxy resets the probes, so they never convict one that keeps
- * crashing or hanging. */
+/* Each new proxy resets the probes. If a node's proxies keep crashing or
+ * hanging, the probes therefore never reach a result. */
 static bool
 has_just_crashed(const struct survey *v, const struct node_object *n)
 {
