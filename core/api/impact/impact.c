@@ -43,7 +43,7 @@ static const struct {
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_separation, FACT, STOPS_ALL },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_older_copy, FACT, STOPS_SOME },
 	{ IMPACT_DATA, OBJECT_FILL, impact_of_lost_writers, FACT, STOPS_ALL },
-	{ IMPACT_DATA, OBJECT_MOVE, impact_of_takeover, FACT, STOPS_SOME },
+	{ IMPACT_DATA, OBJECT_MOVE, impact_of_takeover, FACT, STOPS_ALL },
 	{ IMPACT_DATA, OBJECT_VOLUME, impact_of_other_copy, FACT, STOPS_ALL },
 	{ IMPACT_DATA, OBJECT_BACKUP_JOB, impact_of_restore_elsewhere, FACT,
 	  STOPS_ALL },

@@ -5,10 +5,8 @@
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
-#include "core/manager/upgrade.h"
 #include "core/model/backup_job.h"
 #include "core/model/naming.h"
-#include "core/model/stack/behavior.h"
 
 /* name is the one that the user gave, so one flag accepts the impact for the
  * whole group. standby is NULL unless a standby replaces o. */
@@ -33,19 +31,11 @@ impact_of_takeover(struct assessment *w, const void *before, const void *after)
 
 	if (w->c->r->op != OP_VOLUME_PROMOTE || before != NULL)
 		return;
-	for (uint32_t i = 0; i < m->items.count; i++) {
-		const struct volume_object *o =
-			homes_get(&w->v, OBJECT_VOLUME, m->items.v[i].id);
-		const struct node_object *host = homes_node(&w->v, o->node_id);
-
-		/* A host that is lost before its upgrade must not break the
-		 * script that recovers from it. */
-		w->is_binding |=
-			host == NULL || !upgrade_is_older(host, RELEASE_0_8) ||
-			behavior_has(&o->labels, BEHAVIOR_REFUSES_RISKS);
-		add_if_unfenced(w, w->c->r->params.name, o,
-				homes_node(&w->v, m->to));
-	}
+	for (uint32_t i = 0; i < m->items.count; i++)
+		add_if_unfenced(
+			w, w->c->r->params.name,
+			homes_get(&w->v, OBJECT_VOLUME, m->items.v[i].id),
+			homes_node(&w->v, m->to));
 }
 
 /* A previous primary copy, a volume of the same name or an empty one takes

@@ -682,6 +682,21 @@ T(no_command_gives_an_unprotected_service_two_writers)
 	}
 }
 
+T(a_primary_that_was_lost_before_its_upgrade_may_write_too)
+{
+	owned(shop_close) struct shop s;
+	struct node_object *old;
+
+	shop_open(&s);
+	shop_do(&s, DEPLOY, blog_with(&s, LEVEL("false"), WITH_STANDBY, 1));
+	lose_home(&s);
+	old = ct_node(&s.c, home_of(&s)->id);
+	old->description.engine.version = release_name(RELEASE_0_7);
+	ct_node_put(&s.c, old);
+	EQ(shop_ask(&s, PROMOTE, NULL), 409);
+	SAYS(&s, "--accept data:rows");
+}
+
 T(a_stop_or_removal_that_the_primary_has_missed_is_no_fence)
 {
 	static const char *const lines[] = { "POST /stacks/blog/stop",
