@@ -76,10 +76,11 @@ def mesh(c):
 
 def first_calls(c):
     """A client that connects to one host after the other reaches a different
-    task on each, starting with the first connection."""
+    task on each, starting with the first connection. The allow list keeps out
+    the cluster's own checks of the port, which would take their turns too."""
     m = c.hosts[0]
-    m.create("--name", "who", "--replicas", "3", "-p", "8080:80",
-             "swarm/whoami")
+    m.create("--name", "who", "--replicas", "3", "-p",
+             f"published=8080,target=80,allow={CLIENT}", "swarm/whoami")
     net.tasks(c, "who", 3)
     net.is_settled(c)
     who = [get(None, h.ip, 8080).who for h in c.hosts]
