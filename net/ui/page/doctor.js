@@ -1,9 +1,11 @@
 // doctor.js - the results of "swarm doctor" in the overview.
 'use strict';
 
-const RECHECK_MS = 5000; // after a check that did not finish
+// A check that did not finish or has found a problem is repeated, less and less often.
+const RECHECK_MIN_MS = 5000, RECHECK_MAX_MS = 300000;
 
 let checkDue = 0; // Infinity: the results are current
+let recheckMs = RECHECK_MIN_MS;
 
 // The worst come first, and notes are folded away.
 /** @param {Finding} line */
@@ -38,24 +40,40 @@ function takeFinding(line) {
 		addFinding(line);
 }
 
-async function examine() {
+function clearFindings() {
+	$('findings').replaceChildren();
+	$('notes').replaceChildren();
+}
+
+function examine() {
+	recheckMs = RECHECK_MIN_MS;
+	clearFindings();
+	return runChecks();
+}
+
+// Earlier findings stay readable until the new ones arrive.
+async function runChecks() {
 	$('doctor').hidden = false;
 	$('again').disabled = true;
 	checkDue = Infinity;
-	let isWhole = false;
-	$('findings').replaceChildren();
-	$('notes').replaceChildren();
+	let hasResults = false, isWhole = false;
 	say($('progress'), 'Checking the hosts …');
 	try {
 		await readLines(await ask('swarm/doctor?production=1'), (/** @type {Finding[]} */ list) => {
+			if (!hasResults && list.some((line) => !line.Progress)) {
+				hasResults = true;
+				clearFindings();
+			}
 			list.forEach(takeFinding);
 			isWhole ||= list.some((line) => line.Summary);
 		});
 	} catch (e) {
 		say($('progress'), failure(e).message);
 	}
-	if (!isWhole)
-		checkDue = Date.now() + RECHECK_MS;
+	if (!isWhole || failedChecks()) {
+		checkDue = Math.min(checkDue, Date.now() + recheckMs);
+		recheckMs = Math.min(2 * recheckMs, RECHECK_MAX_MS);
+	}
 	$('again').disabled = false;
 }
 
@@ -69,10 +87,13 @@ function outdateChecks() {
 
 // Advice from before or during an outage must not outlast it.
 function keepChecksCurrent() {
+	const mayCheck = may('doctor') && !$('again').disabled;
 	if (trouble)
 		checkDue = 0;
-	else if (may('doctor') && !$('again').disabled && checkDue <= Date.now())
+	else if (mayCheck && checkDue === 0)
 		examine();
+	else if (mayCheck && checkDue <= Date.now())
+		runChecks();
 }
 
 $('again').addEventListener('click', examine);

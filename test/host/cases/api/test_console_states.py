@@ -73,7 +73,8 @@ class Daemon(http.server.BaseHTTPRequestHandler):
         self.server.awake.wait()
         path = self.path.split("?")[0]
         found = next((v for k, v in ANSWERS.items() if path.endswith(k)), None)
-        body = json.dumps(found or {"message": "page not found"}).encode()
+        lines = found if path.endswith("/doctor") and found else [found or {"message": "page not found"}]
+        body = "".join(json.dumps(x) + "\n" for x in lines).encode()
         self.send_response(503 if self.server.broken else 200 if found else 404)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -177,3 +178,15 @@ def test_names_stay_text_and_only_web_addresses_are_links():
         click(b, "the confirmation", "#confirm")
         shows(b, "#action-result", "may not run that command")
         check(b.run("document.images.length") == 1, text(b, "body"))
+
+
+@long
+def test_a_problem_of_the_doctor_ends_although_no_host_has_changed():
+    """After a lost quorum, a host is ready long before it has reconnected."""
+    ANSWERS["/swarm/doctor"] = [{"Level": "problem", "Check": "nodes", "Text": "it was not checked"},
+                                {"Summary": {"Examined": 6, "Problems": 1}}]
+    with console() as (_, b):
+        shows(b, "#findings", "it was not checked")
+        ANSWERS["/swarm/doctor"] = [{"Summary": {"Examined": 7, "Problems": 0}}]
+        shows(b, "#doctor", "7 hosts checked")
+        check(text(b, "#findings") == "", text(b, "#findings"))
