@@ -77,6 +77,23 @@ add_stack(struct plan *p, const char *name, struct proxy_watches *to)
 		*array_push(&to->changing, &p->arena) = x;
 }
 
+/* No other service can break its site, and its new tasks are sampled anyway. */
+static void
+add_lone_service(struct plan *p, const struct service *s,
+		 struct proxy_watches *to)
+{
+	const struct task_span all =
+		state_tasks_of_service(p->m->state, s->head.id);
+	bool has_suspended_task = false;
+
+	for (size_t i = 0; i < all.count; i++)
+		has_suspended_task |= is_suspended(p->m->state, all.v[i]);
+	if (has_suspended_task)
+		*array_push(&to->changing, &p->arena) = (struct changing_stack){
+			s->spec.name, s->spec_version + 1, .is_service = true
+		};
+}
+
 void
 changing_step(struct controllers *m, struct plan *p)
 {
@@ -84,12 +101,15 @@ changing_step(struct controllers *m, struct plan *p)
 	owned(map_fini) struct map seen = { 0 };
 	struct proxy_watches next = { 0 };
 
-	state_each (struct service, s, m->state, OBJECT_SERVICE)
-		if (state_cluster(m->state)->proxy != NULL &&
-		    routes_of(s->spec.endpoint).count > 0 &&
-		    !str_empty(service_stack(s)) &&
-		    map_put(&seen, service_stack(s), c) == NULL)
+	state_each (struct service, s, m->state, OBJECT_SERVICE) {
+		if (state_cluster(m->state)->proxy == NULL ||
+		    routes_of(s->spec.endpoint).count == 0)
+			continue;
+		if (str_empty(service_stack(s)))
+			add_lone_service(p, s, &next);
+		else if (map_put(&seen, service_stack(s), c) == NULL)
 			add_stack(p, service_stack(s), &next);
+	}
 	if (model_equal(&proxy_watches_type, &next, &c->watches))
 		return;
 	arena_fini(&c->arena);

@@ -59,7 +59,8 @@ note_version(const struct proxy_table *t, struct proxy_backend *b)
 	uint64_t version = 0;
 
 	for (uint32_t i = 0; i < all.count; i++)
-		if (str_eq(all.v[i].name, b->stack))
+		if (str_eq(all.v[i].name,
+			   all.v[i].is_service ? b->of->s->name : b->stack))
 			version = all.v[i].version;
 	for (uint32_t i = 0; i < b->samples.count; i++)
 		b->samples.v[i].is_doubted |= h->is_changing && version == 0;

@@ -102,7 +102,8 @@ LOCAL_TYPE(route_sample, "RouteSample",
 #define THIS struct changing_stack
 TYPE(changing_stack, "ChangingStack",
 	STRING(name, "Name", 1, 0),
-	U64(version, "Version", 2, 0));
+	U64(version, "Version", 2, 0),
+	BOOL(is_service, "IsService", 3, 0));
 #undef THIS
 
 #define THIS struct proxy_watches

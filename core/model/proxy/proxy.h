@@ -187,6 +187,7 @@ bool sample_is_error(uint64_t status);
 struct changing_stack {
 	const char *name;
 	uint64_t version; /* the highest of its services' specs */
+	bool is_service;  /* name is that of a service outside any stack */
 };
 struct changing_stacks {
 	struct changing_stack *v;

@@ -1,5 +1,7 @@
 """Deployments and drains judge a site by its answers, also without visitors."""
 import contextlib
+import os
+import signal
 import time
 
 import routes
@@ -113,6 +115,21 @@ def test_a_routed_service_that_has_exited_is_down():
         s.m.swarm("exec", "-d", "shop_web", "sh", "-c", ": >/dev/shm/end")
         wait_for("it is a problem", lambda: "exited with 0" in s.m.swarm("problems", ok=None), 30)
         check(state(s) == "down", state(s))
+
+
+@long
+def test_a_suspended_service_outside_a_stack_is_down_without_visitors():
+    with Cluster(1) as c:
+        m = routes.prepare(c)
+        routes.app(m, "web", "shop.localhost:8000")
+        routes.wait_ready(m)
+        pid = m.outer_pid(int(m.inside("pgrep", "-n", "-x", "python3")))
+        os.kill(pid, signal.SIGSTOP)
+        wait_for("the site is down", lambda: time.sleep(1) or
+                 "Sites down: shop.localhost" in m.swarm("status", ok=None), 120)
+        os.kill(pid, signal.SIGCONT)
+        wait_for("there is no problem", lambda: time.sleep(1) or
+                 "No problems" in m.swarm("status", ok=None), 120)
 
 
 @long
