@@ -2,7 +2,7 @@
  * crash.c - a proxy that crashes is replaced within seconds, but has closed all
  * connections of its node. So its task stays for an hour, with its log, as a
  * PROXY_CRASHED, and is reported as a problem for that time. A node keeps only
- * its latest one.
+ * its latest two, which show the verdict whether its proxies keep crashing.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -36,12 +36,13 @@ has_crashed(const struct task *t)
 bool
 proxy_keep_crashed(struct plan *p, const struct task *t)
 {
-	const struct task *earlier = proxy_crashed_on(p->m->state, t->node_id);
+	const struct task *oldest =
+		proxy_crashes_on(p->m->state, t->node_id).previous;
 
 	if (!has_crashed(t))
 		return false;
-	if (earlier != NULL)
-		plan_desire(p, plan_track(p, earlier), TASK_REMOVE);
+	if (oldest != NULL)
+		plan_desire(p, plan_track(p, oldest), TASK_REMOVE);
 	proxy_make_into(p, t, PROXY_CRASHED)->desired_state = TASK_SHUTDOWN;
 	return true;
 }
@@ -61,7 +62,7 @@ find_proxy_crashed(const struct search *s, const void *object,
 		   struct problem *ret)
 {
 	const struct node_object *n = object;
-	const struct task *t = proxy_crashed_on(s->env->state, n->head.id);
+	const struct task *t = proxy_crashes_on(s->env->state, n->head.id).last;
 
 	if (t == NULL)
 		return false;

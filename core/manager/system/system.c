@@ -121,14 +121,22 @@ proxy_task_on(const struct state *s, const char *node_id)
 	return NULL;
 }
 
-const struct task *
-proxy_crashed_on(const struct state *s, const char *node_id)
+struct proxy_crashes
+proxy_crashes_on(const struct state *s, const char *node_id)
 {
-	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id)
-		if (str_eq(t->system, PROXY_CRASHED) &&
-		    t->desired_state != TASK_REMOVE)
-			return t;
-	return NULL;
+	struct proxy_crashes ret = { 0 };
+
+	tags_each (struct task, t, s, SYSTEM_TASKS_ON, node_id) {
+		if (!str_eq(t->system, PROXY_CRASHED) ||
+		    t->desired_state == TASK_REMOVE)
+			continue;
+		if (ret.last == NULL ||
+		    t->status.applied_at > ret.last->status.applied_at)
+			ret = (struct proxy_crashes){ t, ret.last };
+		else
+			ret.previous = t;
+	}
+	return ret;
 }
 
 /* "dump | gzip" has to fail if the dump does. The sh of Debian 12 cannot do

@@ -53,8 +53,12 @@ void system_sweep(struct plan *p, const char *feature,
 
 /* Returns the task of the node's proxy, which may have ended; or NULL. */
 const struct task *proxy_task_on(const struct state *s, const char *node_id);
-/* Returns the node's last proxy that has crashed, while it is kept; or NULL. */
-const struct task *proxy_crashed_on(const struct state *s, const char *node_id);
+/* A node's last two proxies that have crashed, while they are kept; or NULL. */
+struct proxy_crashes {
+	const struct task *last, *previous;
+};
+struct proxy_crashes proxy_crashes_on(const struct state *s,
+				      const char *node_id);
 /* Returns whether the proxy of another node than n serves, and is staying. */
 bool proxy_has_relief(const struct state *s, const struct node_object *n);
 /* Returns whether n's proxy should leave before the node is removed. */

@@ -15,6 +15,10 @@
 
 /* Until then, the successor of a crashed proxy must pass a probe first. */
 #define SUSPECT_NS (60 * NS_PER_S)
+/* A second crash within CRASH_LOOP_NS makes the address fail for UNSTABLE_NS,
+ * which is long enough to withdraw its DNS records. */
+#define CRASH_LOOP_NS (120 * NS_PER_S)
+#define UNSTABLE_NS (45 * NS_PER_S)
 
 /* ---- a proxy without a daemon -------------------------------------------- */
 
@@ -122,10 +126,36 @@ is_open_elsewhere(const struct survey *v, const struct node_object *n,
 static bool
 has_just_crashed(const struct survey *v, const struct node_object *n)
 {
-	const struct task *t = proxy_crashed_on(v->state, n->head.id);
+	const struct task *t = proxy_crashes_on(v->state, n->head.id).last;
 
 	return t != NULL &&
 	       llabs(v->now.wall_ns - t->status.applied_at) < SUSPECT_NS;
+}
+
+static bool
+keeps_crashing(const struct survey *v, const struct node_object *n)
+{
+	const struct proxy_crashes c = proxy_crashes_on(v->state, n->head.id);
+
+	return c.previous != NULL &&
+	       c.last->status.applied_at - c.previous->status.applied_at <
+		       CRASH_LOOP_NS &&
+	       llabs(v->now.wall_ns - c.last->status.applied_at) < UNSTABLE_NS;
+}
+
+/* Crashes on all hosts are no evidence against one of them. */
+static bool
+has_stable_proxy(const struct survey *v)
+{
+	state_each (struct node_object, n, v->state, OBJECT_NODE) {
+		const struct proxy_status *status =
+			proxy_status_of(proxy_task_on(v->state, n->head.id));
+
+		if (n->status.state == NODE_READY && status != NULL &&
+		    status->serves && !has_just_crashed(v, n))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -181,6 +211,9 @@ judge(const struct survey *v, const struct node_object *n, const char *address,
 		set(&ret, ADDRESS_DEAD, "is down");
 	else if (status != NULL && status->hangs)
 		set(&ret, ADDRESS_DEAD, "has a proxy that hangs");
+	else if (keeps_crashing(v, n) && has_stable_proxy(v))
+		set(&ret, ADDRESS_UNREACHABLE,
+		    "has a proxy that keeps crashing");
 	else if (status != NULL && status->serves)
 		judge_path(v, f, ports, &ret);
 	else if (is_starting(v, n))

@@ -141,6 +141,51 @@ T(a_proxy_that_hangs_is_not_trusted_again_until_it_answers)
 	end();
 }
 
+/* The successor serves, and answers the other hosts. */
+static void
+crash_proxy(const char *node_id)
+{
+	struct proxy_status serving = { .serves = true };
+	struct container_status killed = { .exit_code = 137 };
+
+	put_status(proxy_task_on(cluster.state, node_id),
+		   (struct task_status){ .state = TASK_FAILED,
+					 .container = &killed,
+					 .proxy = &serving });
+	pass_s(1);
+	run_proxies();
+	probe(EVERYWHERE);
+}
+
+T(an_address_fails_while_its_proxies_keep_crashing)
+{
+	begin_serving();
+	probe(EVERYWHERE);
+	crash_proxy("node3");
+	EQ(state_of_3(), ADDRESS_SERVES);
+	for (int i = 0; i < 3; i++) {
+		crash_proxy("node3");
+		pass_s(30);
+		EQ(state_of_3(), ADDRESS_UNREACHABLE);
+	}
+	pass_s(10);
+	probe(EVERYWHERE);
+	EQ(state_of_3(), ADDRESS_SERVES);
+	end();
+}
+
+T(crashes_on_all_hosts_are_no_evidence_against_one)
+{
+	begin_serving();
+	probe(EVERYWHERE);
+	crash_proxy("node3");
+	crash_proxy("node1");
+	crash_proxy("node2");
+	crash_proxy("node3");
+	EQ(state_of_3(), ADDRESS_SERVES);
+	end();
+}
+
 T(a_record_of_a_host_without_a_proxy_is_dead)
 {
 	begin_serving();
