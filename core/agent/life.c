@@ -407,6 +407,8 @@ life_runs(struct agent *a, struct local_task *lt, int64_t pid,
 		return;
 	life_enter(a, lt, PHASE_RUNNING);
 	health_log_clear(&lt->health_log);
+	/* A later assignment replaces lt->task while the container runs. */
+	merged.test = strings_copy(&merged.test, &lt->arena);
 	health_begin(&lt->health, &merged, a->now.mono_ms,
 		     age > 0 ? (uint64_t)(age / NS_PER_MS) : 0);
 	status_hurry_health(a, lt);

@@ -527,6 +527,28 @@ T(a_task_with_a_health_check_is_running_once_healthy)
 	fini(&h);
 }
 
+/* A running task is assigned again if it gets a route, or is rescued. */
+T(a_health_check_survives_the_task_object_that_it_came_from)
+{
+	struct task *first;
+	struct host h;
+
+	init(&h);
+	h.task = checked_task();
+	first = object_clone(h.task);
+	agent_assign(h.a, first, h.now);
+	drain(&h);
+	report(&h, "t1", RUNNER_PREPARED);
+	report(&h, "t1", RUNNER_STARTED);
+	h.task->rescued_at = h.now.wall_ns;
+	assign(&h, h.task);
+	first->spec.container->healthcheck->test.v[1] = "freed memory";
+	wait_ms(&h, 1000);
+	EQ_STR(order(&h, RUNNER_PROBE)->command, check_cmd[1]);
+	object_unref(first);
+	fini(&h);
+}
+
 static void
 freeze(struct host *h, bool frozen)
 {

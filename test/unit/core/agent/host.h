@@ -24,6 +24,7 @@ struct seen {
 	char nameserver[32], egress_device[16], overlay_address[32];
 	bool internal, keep_files;
 	char earlier[32]; /* the first one */
+	char command[32]; /* the first word of a probe */
 	uint64_t probe_id;
 	int64_t grace_ns, exit_code;
 	bool deleted;
@@ -98,6 +99,8 @@ note_order(struct seen *s, const struct runner_order *o)
 		put(s->earlier, sizeof(s->earlier), o->earlier.v[0].key);
 	s->grace_ns = o->grace_ns;
 	s->probe_id = o->probe_id;
+	if (o->argv.count > 0)
+		put(s->command, sizeof(s->command), o->argv.v[0]);
 	if (o->task != NULL && o->task->spec.container != NULL &&
 	    o->task->spec.container->env.count > 0)
 		put(s->env, sizeof(s->env), o->task->spec.container->env.v[0]);
