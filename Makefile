@@ -494,7 +494,7 @@ bench: deps-test
 	@make -j$$(nproc) --no-print-directory swarm bench-tools
 	@B=$(B) test/bench/run $(PARTS)
 bench-docs:
-	@QUICK= python3 -B test/bench/results.py man/guide/performance.md
+	@QUICK= python3 -B test/bench/results.py
 idle-code: swarm
 	@B=$(B) test/bench/idle_code.py etc/idle.ld
 bench-tools: $(patsubst %,$(B)/test/bench/%,load workers wire balance \

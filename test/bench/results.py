@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""results.py PAGE - make bench-docs: writes the results of make bench into PAGE,
-between its two marks. A part without results keeps the rows that PAGE has, and
-the note on when they were measured. Exits with 1 if a figure was not measured.
+"""results.py - make bench-docs: writes the results of make bench into two pages,
+between their marks: the rows of headline.md into the guide, and those of table.md
+into the page for developers. A part without results keeps the rows that its page
+has, with the note on how they were measured; if it has none, it is left out.
+Exits with 1 if a figure is missing, or was measured with another release.
 
 In a part's output, a figure is a line with a name, a value and perhaps a goal,
-separated by at least two spaces. In table.md, {NAME} stands for the value of
+separated by at least two spaces. In the tables, {NAME} stands for the value of
 that figure of the part in the row's last column.
 
 Check this program by: python3 -m doctest test/bench/results.py"""
@@ -14,14 +16,15 @@ import re
 import shutil
 import sys
 import textwrap
-import time
 
 import hosts
 
 FOLDER = pathlib.Path(hosts.ROOT, "build",
                       "bench-quick" if hosts.QUICK else "bench")
-TABLE = pathlib.Path(hosts.HERE, "table.md").read_text().splitlines()
-MARK = "<!-- make bench-docs writes this from test/bench/table.md -->\n"
+PAGES = {"headline.md": "man/guide/performance.md",
+         "table.md": "man/internals/benchmarks.md"}
+TABLES = {name: pathlib.Path(hosts.HERE, name).read_text().splitlines() for name in PAGES}
+MARK = "<!-- make bench-docs writes this from test/bench/{} -->\n"
 END = "<!-- end of the results -->\n"
 FIGURE = re.compile(r"^([^#\s].*?) {2,}(\d.*?)(?: {2,}(at \w+ [\d.]+))? *$", re.M)
 NAME = re.compile(r"\{(.*?)\}")
@@ -80,8 +83,8 @@ def part_of(row):
 
 
 def wanted(part):
-    return [name for row in TABLE if part_of(row) == part
-            for name in NAME.findall(row)]
+    return [name for table in TABLES.values() for row in table
+            if part_of(row) == part for name in NAME.findall(row)]
 
 
 def fill(row, figures):
@@ -100,14 +103,17 @@ def version(program, flag):
     return re.search(r"\d+(\.\d+)+", hosts.command(program, flag))[0]
 
 
+def this_release() -> str:
+    return "swarm " + version(hosts.SWARM, "--version")
+
+
 def machine():
     model = re.search(r"Model name: *(.*)",
                       hosts.command("env", "LC_ALL=C", "lscpu"))[1]
     memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
     peers = ", ".join(f"{name} {version(name, flag)}"
                       for name, flag in PEERS.items() if shutil.which(name))
-    return (f"Measured on {time.strftime('%Y-%m-%d')} with swarm "
-            f"{version(hosts.SWARM, '--version')}, on {os.cpu_count()} cores "
+    return (f"Measured with {this_release()}, on {os.cpu_count()} cores "
             f"({model}) with {memory / 2**30:.0f} GiB and Linux "
             f"{os.uname().release.split('-')[0]}.\n  Compared with {peers}.")
 
@@ -140,14 +146,23 @@ def notes(setups):
             break_on_hyphens=False)
 
 
-def main(page):
-    if not FOLDER.exists():
-        return f"bench: {FOLDER} has no results: run make bench first"
-    head, rest = page.read_text().split(MARK)
+def without_empty_groups(rows: list[str]) -> list[str]:
+    """
+    >>> without_empty_groups(["| **a** |", "| **b** |", "| x |", "| **c** |"])
+    ['| **b** |', '| x |']
+    """
+    return [row for row, after in zip(rows, [*rows[1:], "| **"])
+            if not (row.startswith("| **") and after.startswith("| **"))]
+
+
+def write(table: str) -> set[str]:
+    """Updates the table's page. Returns the parts that must be measured again."""
+    page, mark = pathlib.Path(hosts.ROOT, PAGES[table]), MARK.format(table)
+    head, rest = page.read_text().split(mark)
     old, tail = rest.split(END)
     old_rows = [row for row in old.splitlines() if row.startswith("|")]
     old_setups, setups, rows = setups_in(old), {}, []
-    for row in TABLE:
+    for row in TABLES[table]:
         part = part_of(row)
         kept = next((r for r in old_rows if part_of(r) == part), None)
         if path(part).exists() and path(part + ".machine").exists():
@@ -157,12 +172,20 @@ def main(page):
             setups[part] = old_setups[part]
             old_rows.remove(kept)
             rows.append(kept)
-        else:
-            rows.append(fill(row, {}))
-    page.write_text("\n".join([head + MARK, *notes(setups), "", *rows, "", END + tail]))
-    parts = sorted({part_of(row) for row in rows if MISSING in row})
-    return f"bench: {MISSING}: {' '.join(parts)}" if parts else 0
+        elif not NAME.search(row):
+            rows.append(row)
+    page.write_text("\n".join([head + mark, *notes(setups), "",
+                               *without_empty_groups(rows), "", END + tail]))
+    return ({part_of(row) for row in rows if MISSING in row} |
+            {part for part in setups if this_release() + "," not in setups[part]})
+
+
+def main() -> str | int:
+    if not FOLDER.exists():
+        return f"bench: {FOLDER} has no results: run make bench first"
+    parts = sorted(part for table in PAGES for part in write(table))
+    return f"bench: {MISSING} with this release: {' '.join(parts)}" if parts else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(pathlib.Path(sys.argv[1])))
+    sys.exit(main())
