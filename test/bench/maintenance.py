@@ -216,7 +216,7 @@ remote-control:
     control-enable: yes
     control-interface: {where}/unbound.sock
 """
-# The settings of man/guide/load-balancer.md.
+# The settings of man/guide/reachable.md.
 BALANCER = f"""defaults
     mode http
     timeout connect 2s

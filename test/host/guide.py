@@ -26,7 +26,10 @@ of the form <!-- test: WORD ARGUMENTS -->:
 
 Hosts have the addresses 10.9.0.1, 10.9.0.2 and so on, and no route to the
 outside. They share a working directory, where app.tar holds busybox as the
-image localhost/app:1. $REPO is the top of the source tree."""
+image localhost/app:1. $REPO is the top of the source tree.
+
+A page of the reference has the same comments, in the form .\\" test: WORD ARGUMENTS.
+There, only a literal block after the word "run" is run."""
 import os
 import re
 import select
@@ -56,6 +59,26 @@ install -m 755 "$2" /usr/local/bin/swarm
 printf '#!/bin/sh\\nexec "$@"\\n' | install -m 755 /dev/stdin /usr/local/bin/sudo
 [ -e "$1/upper/etc/default/swarm" ] || install -D -m 644 /dev/null /etc/default/swarm
 """
+
+
+def read(name: str) -> str:
+    """Returns a page of the source tree. In an mdoc page, the comments and literal blocks
+    are converted to Markdown, on the same lines."""
+    with open(os.path.join(REPO, name)) as f:
+        text = f.read()
+    if name.endswith(".md"):
+        return text
+    for mdoc, markdown in ((r'\.\\" test: run\n\.Bd -literal.*', "\n```sh"),
+                           (r'\.\\" (test: .*)', r"<!-- \1 -->")):
+        text = re.sub(f"(?m)^{mdoc}$", markdown, text)
+    text = re.sub(r"(?ms)^(?:\.Bd -literal[^\n]*|```(sh))$(.*?)^\.Ed$",
+                  lambda m: f"```{m[1] or 'text'}{m[2]}```", text)
+    return text.replace("\\&", "").replace("\\e", "\\")
+
+
+def blocks(name: str) -> list[str]:
+    """Returns the content of each block of a page."""
+    return [arguments[1] for _, word, arguments in parts(read(name)) if word == "block"]
 
 
 def parts(text):

@@ -131,6 +131,6 @@ class WithPostgres(guide.Reader):
 
 @long
 @real_timeouts
-def test_the_guide_to_upgrading_postgresql():
-    with open(REPO + "/man/guide/postgres.md") as page, Cluster() as c:
-        WithPostgres(c).follow("postgres.md", page.read())
+def test_the_guide_to_changing_a_database():
+    with open(REPO + "/man/guide/databases.md") as page, Cluster() as c:
+        WithPostgres(c).follow("databases.md", page.read())

@@ -1,5 +1,6 @@
 """The README and the guides say what is true. Each page becomes a test that runs
-its commands (see guide.py), so a new guide needs no change here."""
+its commands (see guide.py), so a new guide needs no change here. The same holds for
+each page of the reference that has comments for the tests."""
 import contextlib
 import glob
 import os
@@ -12,6 +13,7 @@ import guide
 from node import REPO, SWARM, Failed, check, check_in, long, real_timeouts
 
 SKIPPED_MAX = 5  # blocks of one page
+GUIDES_MAX, WORDS_MAX = 30, 30_000
 # Docker documents these. All other routes belong in swarm-api(7).
 DOCKERS_ROUTES = re.compile(r"""GET\ /tasks(/{id}(/logs)?)? | \w+\ /(
     _ping | version | info | events | system/df | auth | commit | plugins |
@@ -43,19 +45,40 @@ def prose(name):
 INDEX = "man/guide/index.md"
 GUIDES = files("man/guide/*.md")
 PAGES = ["README.md", *GUIDES, *files(".github/*.md")]
+EXAMPLES = [name for name in files("man/*.[78]") if "<!-- test: " in guide.read(name)]
 
 
 def page_test(name):
+    text = guide.read(name)
+
     def test():
-        guide.follow(name, read(name))
-    if re.search(r"<!-- test: off |swarm init|systemctl (stop|restart)", read(name)):
+        guide.follow(name, text)
+    if re.search(r"<!-- test: off |swarm init|systemctl (stop|restart)", text):
         real_timeouts(test)
-    return long(test) if "<!-- test: long -->" in read(name) else test
+    return long(test) if "<!-- test: long -->" in text else test
 
 
-for page in (p for p in PAGES if "<!-- test: own " not in read(p)):
-    words = re.findall(r"\w+", page.removeprefix("man/guide/")[:-3].lower())
+for page in (p for p in PAGES + EXAMPLES if "<!-- test: own " not in guide.read(p)):
+    words = re.findall(r"\w+", re.sub(r"^man/(guide/)?|\.\w+$", "", page).lower())
     globals()["_".join(["test", *words])] = page_test(page)
+
+
+@real_timeouts
+def test_one_machine_of_the_readme():
+    """The host has the binary in place of the first line, which test/package.sh covers."""
+    project, typed = guide.blocks("README.md")[1:3]
+    install, rest = typed.split("\n", 1)
+    check(install.endswith("sudo make install"), install)
+    url = re.search(r"http://\S+", rest)[0]
+    guide.follow("README.md", "<!-- test: hosts one -->\n<!-- test: save compose.yaml -->\n"
+                 f"```yaml\n{project}```\n```sh\n{rest}curl {url}\n```\n")
+
+
+def test_the_guides_are_short():
+    """Rules and rare cases belong in the reference."""
+    words = sum(len(read(name).split()) for name in GUIDES)
+    check(len(GUIDES) <= GUIDES_MAX and words <= WORDS_MAX,
+          f"{len(GUIDES)} guides have {words} words")
 
 
 def anchors(name):

@@ -1,23 +1,19 @@
-"""The guide swarmkit.md: daemons on one machine, objects as events, and cfssl."""
+"""The examples of swarm-swarmkit(8): daemons on one machine, objects as events, and cfssl."""
 import contextlib
 import itertools
 import json
 import os
-import re
 import socket
 import subprocess
 
 import archives
+import guide
 from cluster import NET, Cluster, DiskCluster, die_with_parent, port_open, run
-from node import REPO, SWARM, check, check_in, long, real_timeouts, wait_for
+from node import SWARM, check, check_in, long, real_timeouts, wait_for
 from remedies import by_hand, follows
 
 CA = f"protocol=cfssl,url=https://{NET}254:%d/api/v1/cfssl/sign"
-
-
-def block(kind):
-    with open(os.path.join(REPO, "man/guide/swarmkit.md")) as f:
-        return re.search(f"```{kind}\n(.*?)```", f.read(), re.S)[1]
+THREE_NODES, CFSSL_JSON, CFSSL_COMMANDS = guide.blocks("man/swarm-swarmkit.8")
 
 
 def follow_tutorial(c, h):
@@ -25,7 +21,7 @@ def follow_tutorial(c, h):
         return h.swarm("task", "ls", "--format", "{{.Node}}", *flags).split()
 
     script = f'swarm() {{ {SWARM} "$@"; }}; exec >>{h.log_path} 2>&1\n'
-    h.inside("sh", "-ec", script + block("sh").replace("/tmp/", c.dir + "/"))
+    h.inside("sh", "-ec", script + THREE_NODES.replace("/tmp/", c.dir + "/"))
     check(sorted(where()) == ["node-2"] * 3 + ["node-3"] * 3, where())
     check_in("node-1", where("--all"))
     check("error:" not in h.log(), h.log())
@@ -124,13 +120,13 @@ def make_root(c, algorithm="ecdsa", bits=256):
     make_cert(c.dir + "/server", "-CA", root, "-CAkey", c.dir + "/root.key", "-addext",
               "basicConstraints=CA:false", "-addext", f"subjectAltName=IP:{NET}254")
     with open(c.dir + "/cfssl.json", "w") as f:
-        f.write(block("json"))
+        f.write(CFSSL_JSON)
     return root
 
 
 @contextlib.contextmanager
 def cfssl(c, port, *flags):
-    words = block("text").split("\n")[0].replace("0.0.0.0", NET + "254").split()
+    words = CFSSL_COMMANDS.split("\n")[0].replace("0.0.0.0", NET + "254").split()
     with subprocess.Popen([*words, "-port", str(port), *flags], cwd=c.dir,
                           preexec_fn=die_with_parent) as server:
         try:

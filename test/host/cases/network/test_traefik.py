@@ -1,10 +1,10 @@
-"""The stacks of the guide for users of Traefik."""
+"""The stacks of swarm-traefik(7)."""
 import base64
 import contextlib
 import os
-import re
 import time
 
+import guide
 import images
 import routes
 from cluster import Cluster, run
@@ -18,8 +18,7 @@ LATE = ('(busybox sleep 6; busybox ln -s /var/run/docker.sock /late) & '
 SLOW_WEB = """image: swarm/whoami
     entrypoint: [/busybox, sh, -c, /busybox sleep 1; exec /swarm whoami]
     volumes: [/bin/busybox:/busybox:ro]"""
-with open(REPO + "/man/guide/traefik.md") as page:
-    LABELS, KEPT = re.findall(r"```yaml\n(.*?)```", page.read(), re.S)
+LABELS, _, KEPT = guide.blocks("man/swarm-traefik.7")
 
 
 def deploy(m, text, *flags, **kw):
