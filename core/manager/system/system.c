@@ -143,7 +143,21 @@ proxy_crashes_on(const struct state *s, const char *node_id)
  * that, but its images have bash. */
 #define WITH_PIPEFAIL                                                          \
 	"for s in sh bash; do $s -o pipefail -c : 2>/dev/null && "             \
-	"exec $s -o pipefail -c \"$0\"; done; exec sh -c \"$0\""
+	"exec $s -o pipefail -c \"$0\"; done; "                                \
+	"echo 'no shell of this image has pipefail, so a failure within the "  \
+	"pipe would go unnoticed: install bash, or use a file instead of the " \
+	"pipe' >&2; exit 1"
+
+/* A quoted bar also counts, which does no harm in an image with pipefail. */
+static bool
+has_pipe(const char *command)
+{
+	for (const char *p = strchr(command, '|'); p != NULL;
+	     p = strchr(p + 2, '|'))
+		if (p[1] != '|')
+			return true;
+	return false;
+}
 
 /* The task contains only this binary, so no other program gets the whole
  * API. */
@@ -165,7 +179,7 @@ system_exec(struct plan *p, const char *feature, const struct task *in,
 			       .command = { argv, ARRAY_LEN(argv) } }
 	};
 
-	if (strchr(command, '|') == NULL)
+	if (!has_pipe(command))
 		argv[--s.container.command.count - 1] = command;
 	system_mount_api(&s, 0, &p->arena);
 	return system_start(p, &s);

@@ -6,6 +6,7 @@ import subprocess
 
 import backups
 import images
+import routes
 from backups import S3, newer, plain, settle, to_directory
 from cluster import NET, Cluster, DiskCluster, run
 from data import (IMAGE, describe, home, keeper, load, log, own_folder, path,
@@ -615,3 +616,21 @@ def test_a_host_that_has_survived_restores_and_keeps_its_newer_data():
         for name in "own", "db":
             check(os.path.exists(path(worker, name, "newer")), worker.swarm(
                 "volume", "ls"))
+
+
+@long
+def test_a_hook_with_a_pipe_needs_a_shell_that_notices_its_failure():
+    with Cluster(managers=1) as c:
+        m = routes.prepare(c)
+        to_directory(c)
+        os.mkdir(c.dir + "/bin")
+        put(c.dir + "/bin/sh", b'#!/usr/bin/dash\n[ "$1" != -o ] && exec /usr/bin/dash "$@"\n')
+        os.chmod(c.dir + "/bin/sh", 0o755)
+        for name, hook in ("piped", "false | true"), ("plain", "false || true"):
+            m.create("--name", name, "--init", *routes.WITH_USR, "--env", "PATH=/shells",
+                     "--mount", f"type=bind,src={c.dir}/bin,dst=/shells,ro",
+                     "--mount", "target=/d,source=" + labels(name, before=hook),
+                     "--entrypoint", "/usr/bin/sleep", routes.HOST_IMAGE, "1000")
+            put(path(m, name, "rows"), b"x")
+        check_in("has pipefail", m.swarm("volume", "backup", "piped", ok=False, stderr=True))
+        check_in("saved backup", m.swarm("volume", "backup", "plain"))
