@@ -210,7 +210,7 @@ flights_rebuild(struct work *k)
 		const struct task *t;
 		int64_t passed;
 
-		if (f.clean == NULL && awaits_replacement(k, slot))
+		if (awaits_replacement(k, slot))
 			flight_add(k->w, slot, 0);
 		if (f.clean == NULL)
 			continue;

@@ -674,3 +674,29 @@ T(no_task_stands_by_for_a_relieved_one_that_is_up_to_date)
 	EQ(live(&c, "whoami"), 1);
 	ct_fini(&c);
 }
+
+/* As after the restore of a cluster that has lost the task's node. */
+T(a_new_leader_keeps_the_turn_of_a_task_that_was_orphaned_before_it_ran)
+{
+	struct cluster_test c;
+	struct task_span all;
+	struct task *next = NULL, *old = NULL;
+
+	start(&c, 3, &(struct update_config){ .parallelism = 1 });
+	new_image(&c, "v2");
+	all = ct_tasks(&c, "web");
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->took_turn)
+			next = object_clone(all.v[i]);
+	OK(next != NULL);
+	for (size_t i = 0; i < all.count; i++)
+		if (all.v[i]->slot == next->slot && !all.v[i]->took_turn)
+			old = object_clone(all.v[i]);
+	old->desired_state = TASK_SHUTDOWN;
+	old->status.state = next->status.state = TASK_ORPHANED;
+	ct_put(&c, old, TX_ANY);
+	ct_put(&c, next, TX_ANY);
+	ct_new_leader(&c);
+	EQ(live(&c, "v2"), 1);
+	ct_fini(&c);
+}
