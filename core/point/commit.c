@@ -103,15 +103,15 @@ start_new_history(const struct tx *tx, const char *stack)
 }
 
 /* A service that has already rolled back to this version automatically is not
- * changed, but its failure is also cleared. */
+ * changed, but its failure is also cleared. Writing each service also makes the
+ * transaction fail if one is being removed, so that the next try creates it. */
 static void
 forget_failures(struct homes_view *v, const struct tx *tx, const char *stack)
 {
 	state_each (struct service, s, v->state, OBJECT_SERVICE) {
 		bool is_changed = false;
 
-		if (s->update_status == NULL ||
-		    !str_eq(stack_of(&s->head), stack))
+		if (!str_eq(stack_of(&s->head), stack))
 			continue;
 		for (size_t i = 0; i < tx->count; i++) {
 			const struct object *o = tx->ops[i].object;

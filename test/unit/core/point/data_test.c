@@ -731,3 +731,50 @@ T(a_failover_stack_that_cannot_fail_over_for_max_loss_is_a_problem)
 	s.c.now.wall_ns += 301 * NS_PER_S;
 	OK(shop_problem(&s, "standby-missing") != NULL);
 }
+
+static bool has_removed;
+
+/* The removal gets into the log first. */
+static void
+propose_after_removal(struct feature_node *n, const struct tx *tx)
+{
+	struct shop *s = (struct shop *)n->node;
+	const struct service *db =
+		state_named(s->c.state, OBJECT_SERVICE, "shop_db");
+	struct tx removal = { .wall_ns = s->c.now.wall_ns };
+	struct changes changes = { 0 };
+	struct err e;
+
+	tx_delete(&removal, OBJECT_SERVICE, db->head.id, TX_ANY);
+	shop_apply(s, &removal);
+	tx_fini(&removal);
+	OK(state_apply(s->c.state, (struct tx *)tx, ++s->c.index, &changes,
+		       &e) < 0);
+	asker_proposed(n, false);
+	has_removed = true;
+}
+
+T(a_rollback_brings_back_a_service_that_is_removed_during_its_commit)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	EQ(shop_ask(&s, ROLLBACK, NULL), 200);
+	for (int i = 0; i < ROUNDS && !has_removed; i++) {
+		shop_disks(&s);
+		shop_tasks(&s);
+		commit_part.step(&(struct feature_node){
+			.self = &s.askers[0],
+			.now = s.c.now,
+			.arena = &s.arena,
+			.state = s.c.state,
+			.controllers = s.c.controllers,
+			.node = (struct node *)&s,
+			.propose = propose_after_removal,
+			.env = shop_env });
+		ct_wait_ms(&s.c, 1000);
+	}
+	OK(has_removed);
+	shop_run(&s);
+	OK(state_named(s.c.state, OBJECT_SERVICE, "shop_db") != NULL);
+}
