@@ -55,20 +55,6 @@ successor_of(const struct homes_view *v, const struct volume_object *o)
 	return n != home ? n : NULL;
 }
 
-/* Returns NULL while the node has not reported whether it has o. */
-static const struct volume_report *
-answer_of(const struct homes_view *v, const struct node_object *n,
-	  const struct volume_object *o)
-{
-	const struct volume_report *r = homes_report(v, n->head.id);
-
-	if (r == NULL || n->status.state == NODE_DOWN ||
-	    (o->kind == VOLUME_FOLDER &&
-	     volume_report_path(r, o->name) == NULL))
-		return NULL;
-	return r;
-}
-
 /* Without a mark, the volume is identified by name alone. A new volume has no
  * data yet. */
 static bool
@@ -84,6 +70,22 @@ is_on_disk(const struct volume_report *r, const struct volume_object *o)
 	return volume_fact_is(f, o->head.id, o->epoch) ||
 	       (o->state == VOLUME_ARRIVING &&
 		homes_has_copy(r, o, o->was_epoch));
+}
+
+/* Returns NULL while the node has not reported whether it has o. */
+static const struct volume_report *
+answer_of(const struct homes_view *v, const struct node_object *n,
+	  const struct volume_object *o)
+{
+	const struct volume_report *r = homes_report(v, n->head.id);
+
+	if (r == NULL || n->status.state == NODE_DOWN ||
+	    (o->kind == VOLUME_FOLDER &&
+	     volume_report_path(r, o->name) == NULL))
+		return NULL;
+	/* A disk that cannot be read may still have the volume. */
+	return r->cut && o->kind != VOLUME_FOLDER && !is_on_disk(r, o) ? NULL
+								       : r;
 }
 
 static void
