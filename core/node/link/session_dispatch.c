@@ -348,8 +348,11 @@ dispatch_update_leadership(struct node *n)
 		n->dispatcher = dispatcher_new(n->state, &n->rand_state,
 					       n->node_id, n->now);
 		before = consensus_followed(n, &heard_ms);
+		/* It may have been alive until its next heartbeat was due. */
+		heard_ms += n->member.heartbeat_ms ?: RAFT_HEARTBEAT_MS;
 		if (before != NULL)
-			dispatcher_led(n->dispatcher, before, heard_ms);
+			dispatcher_led(n->dispatcher, before,
+				       min_u64(heard_ms, n->now.mono_ms));
 		alive_report(n);
 	}
 }
