@@ -141,9 +141,10 @@ reachability_of(struct node *n, const struct node_object *o)
 {
 	struct raft_peer_status peer;
 
+	if (peers_to(n, o->head.id) == NULL)
+		return REACH_UNREACHABLE;
 	if (n->controllers == NULL)
-		return peers_to(n, o->head.id) != NULL ? REACH_REACHABLE
-						       : REACH_UNREACHABLE;
+		return REACH_REACHABLE;
 	if (raft_peer_status(n->raft, o->raft_id, &peer) < 0 || !peer.active)
 		return REACH_UNREACHABLE;
 	return peer.learner ? REACH_UNKNOWN : REACH_REACHABLE;
