@@ -4,6 +4,7 @@
  * the errors until then for a broken release (core/manager/update/policy.h).
  */
 #include "core/agent/agent_impl.h"
+#include "core/base/rhythm.h"
 #include "core/base/str.h"
 #include "core/model/stack/behavior.h"
 
@@ -32,6 +33,18 @@ listen_deadline(const struct local_task *lt)
 		       : UINT64_MAX;
 }
 
+/* The pause doubles from time to time, and ends on one of its multiples. Tasks
+ * of a similar age then share a wake-up, which costs more than their checks. */
+static uint64_t
+next_check_ms(uint64_t age_ms, uint64_t now_ms)
+{
+	uint64_t pause_ms = PAUSE_MIN_MS;
+
+	while (pause_ms < age_ms / AGE_PART)
+		pause_ms *= 2;
+	return rhythm_next_ms(0, pause_ms, now_ms);
+}
+
 void
 listen_tick(struct agent *a, struct local_task *lt)
 {
@@ -39,9 +52,7 @@ listen_tick(struct agent *a, struct local_task *lt)
 
 	if (listen_deadline(lt) > now_ms)
 		return;
-	lt->listen_ms =
-		now_ms + max_u64(PAUSE_MIN_MS,
-				 (now_ms - lt->health.started_ms) / AGE_PART);
+	lt->listen_ms = next_check_ms(now_ms - lt->health.started_ms, now_ms);
 	(void)out_order(a, lt, RUNNER_LISTEN, NULL);
 }
 

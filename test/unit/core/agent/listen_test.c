@@ -39,3 +39,23 @@ T(stack_mode_needs_no_looks)
 	EQ(count_looks(10), 0);
 	fini(&h);
 }
+
+T(tasks_of_a_similar_age_share_their_looks)
+{
+	unsigned wakeups = 0;
+
+	init(&h);
+	for (int i = 0; i < 3; i++) {
+		h.task = task_new((const char *[]){ "t1", "t2", "t3" }[i], 1);
+		h.task->service_labels =
+			kvs_with(&h.task->service_labels, object_arena(h.task),
+				 STACK_MEANING_LABEL, "compose");
+		run(&h, h.task);
+		wait_ms(&h, 300);
+	}
+	(void)count_looks(20);
+	wakeups = count_looks(40);
+	OK(wakeups > 0);
+	OK(wakeups <= 5);
+	fini(&h);
+}
