@@ -81,7 +81,7 @@ read_cpu(const char *task_dir)
 	static const struct cgroup_file v1_stat = { NULL, "cpuacct",
 						    "cpuacct.stat" };
 	owned(buf_fini) struct buf text = { 0 };
-	struct usage_cpu c = { .host_ns = host_cpu_ns() };
+	struct usage_cpu c = { 0 };
 
 	if (cgroup_read(task_dir, &v2, &text) &&
 	    strstr(buf_cstr(&text), "usage_usec") != NULL) {
@@ -365,6 +365,7 @@ usage_put(const char *task_dir, int64_t pid, struct usage_cpu *last,
 {
 	struct usage_cpu cpu = read_cpu(task_dir);
 
+	cpu.host_ns = host_cpu_ns();
 	read_throttling(task_dir, &cpu);
 	put_pids(w, task_dir);
 	put_disk(w, task_dir);
