@@ -1,6 +1,7 @@
 /* freeze.c - "docker pause": a container keeps its memory and its networks, and
  * its processes do not run. To the managers its task still runs. */
 #include "core/agent/agent_impl.h"
+#include "core/model/reason/reason.h"
 
 void
 agent_freeze(struct agent *a, const char *task_id, bool frozen, struct now now)
@@ -20,6 +21,8 @@ set(struct agent *a, struct local_task *lt, bool frozen)
 	lt->row_dirty = true;
 	if (lt->r.status.state == TASK_RUNNING) {
 		lt->r.status.message = frozen ? "paused" : "started";
+		lt->r.status.reason =
+			frozen ? reason_name(REASON_PAUSED) : NULL;
 		lt->status_dirty = true;
 	}
 	event_emit(a, lt, frozen ? "pause" : "unpause");

@@ -425,6 +425,8 @@ life_runs(struct agent *a, struct local_task *lt, int64_t pid,
 	}
 	status_set(a, lt, TASK_RUNNING, lt->r.frozen ? "paused" : "started",
 		   "");
+	if (lt->r.frozen && lt->r.status.state == TASK_RUNNING)
+		lt->r.status.reason = reason_name(REASON_PAUSED);
 	/* The container may be older than this daemon. */
 	lt->r.status.timestamp = started_at;
 }

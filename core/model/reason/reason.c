@@ -13,6 +13,7 @@ static const char *const names[REASON_COUNT] = {
 	[REASON_SERVICE_MISSING] = "service-missing",
 	[REASON_SERVICE_STOPPED] = "service-stopped",
 	[REASON_AWAITS_DATA] = "awaits-data",
+	[REASON_PAUSED] = "paused",
 	[REASON_PULLING] = "pulling",
 	[REASON_AWAITS_PROXY] = "awaits-proxy",
 	[REASON_AWAITS_APPLICATION] = "awaits-application",

@@ -27,6 +27,7 @@ enum reason {
 	REASON_PULLING,
 	REASON_AWAITS_PROXY,
 	REASON_AWAITS_APPLICATION, /* its route does not work yet */
+	REASON_PAUSED, /* a user has paused the container of a running task */
 	/* A task has failed or ended. */
 	REASON_UNREACHABLE,
 	REASON_CONSTRAINTS,  /* its node no longer meets the constraints */

@@ -287,11 +287,41 @@ print_rows(struct verb *v, struct table *t)
 	return CLI_OK;
 }
 
+/* What the inspected replicas share with others of the same spec. */
+struct sample {
+	const json_t *spec;
+	json_t *command; /* NULL: each one has to be inspected */
+};
+
+/* Only the node knows a container's health, and its labels. */
+static json_t *
+describe(struct verb *v, const struct replicas *all, const struct replica *r,
+	 struct sample *last)
+{
+	const json_t *spec = tree_get(r->task, "Spec.ContainerSpec");
+	json_t *it;
+
+	if (last->command != NULL && json_equal(spec, last->spec) &&
+	    replica_runs(r) && !replica_needs_inspection(all, r))
+		return json_incref(last->command);
+	it = replica_inspect(v, r);
+	json_decref(last->command);
+	*last = (struct sample){ .spec = spec };
+	if (tree_bool(it, "State.Running") &&
+	    tree_get(it, "State.Health") == NULL &&
+	    *flag_str(v->p, "format") == '\0')
+		last->command = json_pack("{s:O, s:O}", "Path",
+					  json_object_get(it, "Path"), "Args",
+					  json_object_get(it, "Args"));
+	return it;
+}
+
 static int
 cmd_ps(struct cli *cli, const struct parsed *p)
 {
 	owned(replicas_fini) struct replicas all = { 0 };
 	owned(verb_fini) struct verb v = { 0 };
+	struct sample last = { 0 };
 	struct strings states;
 	struct table t;
 	int rc;
@@ -307,7 +337,7 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 	table_init(&t, cli, columns, ARRAY_LEN(columns));
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct replica *r = &all.v[i];
-		json_auto_t *it = replica_inspect(&v, r);
+		json_auto_t *it = describe(&v, &all, r, &last);
 
 		if ((!r->is_one_off || flag_bool(p, "all")) &&
 		    (*r->id != '\0' || !flag_bool(p, "quiet")) &&
@@ -317,6 +347,7 @@ cmd_ps(struct cli *cli, const struct parsed *p)
 			      &states))
 			add_row(&v, r, it, &t);
 	}
+	json_decref(last.command);
 	rc = print_rows(&v, &t);
 	table_fini(&t);
 	return rc;

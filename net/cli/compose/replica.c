@@ -8,7 +8,10 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
+#include "core/model/reason/reason.h"
 #include "core/protocol/one_off.h"
+
+#define INSPECTED_MAX 5 /* replicas of a service */
 
 static const char *
 label_of(const json_t *task, const char *path, const char *key)
@@ -225,6 +228,18 @@ replica_inspect(struct verb *v, const struct replica *r)
 	return ret;
 }
 
+bool
+replica_needs_inspection(const struct replicas *all, const struct replica *r)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		count += str_eq(all->v[i].service, r->service);
+	return count <= INSPECTED_MAX || r->is_one_off ||
+	       !str_eq(tree_str(r->task, "Status.State"), "running") ||
+	       reason_is(tree_str(r->task, "Status.Reason"), REASON_PAUSED);
+}
+
 int
 replicas_check_unpaused(struct verb *v, const struct strings *services)
 {
@@ -235,9 +250,11 @@ replicas_check_unpaused(struct verb *v, const struct strings *services)
 		return CLI_OK;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct replica *r = &all.v[i];
-		json_auto_t *it = replica_runs(r) && !r->is_one_off
-					  ? replica_inspect(v, r)
-					  : NULL;
+		json_auto_t *it =
+			replica_runs(r) && !r->is_one_off &&
+					replica_needs_inspection(&all, r)
+				? replica_inspect(v, r)
+				: NULL;
 
 		if (tree_bool(it, "State.Paused"))
 			return cli_fail(v->cli,

@@ -44,6 +44,11 @@ const char *replica_path(struct verb *v, const struct replica *r,
 /* Returns the node's description of the container, or NULL if the node cannot
  * be asked. */
 json_t *replica_inspect(struct verb *v, const struct replica *r);
+/* Each inspection on another node costs a process and a TLS handshake. Returns
+ * false for a replica of a large service whose task says that it runs unpaused.
+ * The task learns of a pause a moment later than the node. */
+bool replica_needs_inspection(const struct replicas *all,
+			      const struct replica *r);
 
 /* These are about any task of the project. */
 const char *replica_task_service(const struct verb *v, const json_t *task);

@@ -100,6 +100,24 @@ def test_a_project_from_another_computer():
 
 
 @long
+def test_a_service_with_many_replicas_shows_each_command_and_pause():
+    with Cluster(managers=1) as c:
+        load(c)
+        m = c.hosts[0]
+        p = Project("shop", {}, m)
+        write(p, web=service(deploy={"replicas": 7}))
+        compose(p, "up", "-d")
+        rows = compose(p, "ps").splitlines()[1:]
+        check(len(rows) == 7 and all('"sh -c' in row and " Up " in row for row in rows), rows)
+        last = compose(p, "ps", "-q").split()[-1]
+        m.swarm("pause", last)
+        wait_for("ps shows the pause", lambda: compose(p, "ps", "-q", "--status", "paused").split() == [last])
+        check_in("shop-web-7 is paused", compose(p, "up", "-d", ok=False))
+        m.swarm("unpause", last)
+        check("Paused" not in compose(p, "ps"), "it still counts as paused")
+
+
+@long
 def test_a_run_of_a_service_that_is_not_deployed_finds_the_files_of_its_project():
     with Cluster(managers=1, workers=1) as c:
         own_disks(c)
