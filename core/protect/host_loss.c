@@ -15,6 +15,8 @@
 #include "core/model/status.h"
 
 #define SYNC_NS (2 * NS_PER_S) /* for which the state before still counts */
+/* On a clock that is slow by a tenth. */
+#define SHORT_LEASE_NS (LEASE_SHORT_MS * NS_PER_MS * 10 / 9)
 
 const char *
 summary_short_name(const struct service *s)
@@ -69,17 +71,48 @@ why_no_standby(struct homes_view *v, const struct standby_group *g,
 	return "the standby is being created";
 }
 
+/* Returns how old the standby may be until its next sync has ended. An early
+ * sync has few changes, so it takes less than its interval. */
+static int64_t
+oldest_ns(const struct homes_view *v, const struct standby_group *g,
+	  const struct standby_look *l)
+{
+	const int64_t age_ns = v->now.wall_ns - l->as_of;
+	const int64_t every_ns = standbys_interval_ns(g, l);
+	const int64_t early_ns =
+		2 * (int64_t)min_u64(l->status.early_ms, INT32_MAX) * NS_PER_MS;
+
+	if (l->status.err == NULL && early_ns > 0 && early_ns < every_ns &&
+	    age_ns <= early_ns)
+		return early_ns;
+	return (age_ns > every_ns ? age_ns : every_ns) + SYNC_NS;
+}
+
 /* A host that is only cut off writes on until its lease ends. */
 static int64_t
 loss_ns(const struct homes_view *v, const struct standby_group *g,
 	const struct standby_look *l)
 {
 	struct protection p = g->wants;
-	const int64_t age_ns = v->now.wall_ns - l->as_of;
 
-	p.every_ns = standbys_interval_ns(g, l);
-	p.every_ns = (age_ns > p.every_ns ? age_ns : p.every_ns) + SYNC_NS;
+	p.every_ns = oldest_ns(v, g, l);
 	return p.fails_over ? protection_least_loss_ns(p) : p.every_ns;
+}
+
+/* The supervisors extend a short lease if their daemon is gone. */
+static const char *
+loss_text(struct homes_view *v, const struct standby_group *g,
+	  const struct standby_look *l)
+{
+	struct arena *a = &v->arena;
+	const char *most = summary_span(loss_ns(v, g, l), a);
+
+	if (!l->is_armed || !l->status.has_short_lease ||
+	    !g->wants.has_default_lease)
+		return arena_printf(a, "%s of writes", most);
+	return arena_printf(
+		a, "%s of writes (%s if only its daemon dies)",
+		summary_span(oldest_ns(v, g, l) + SHORT_LEASE_NS, a), most);
 }
 
 static const char *
@@ -102,8 +135,8 @@ fate_with_standby(struct homes_view *v, const struct standby_group *g,
 		how = arena_printf(a,
 				   "when you run \"swarm volume promote %s\"",
 				   shell_word_show(a, g->volumes.v[0]->name));
-	return arena_printf(a, "fails over %s; may lose %s of writes%s%.400s",
-			    how, summary_span(loss_ns(v, g, &l), a),
+	return arena_printf(a, "fails over %s; may lose %s%s%.400s", how,
+			    loss_text(v, g, &l),
 			    l.status.err != NULL ? "; syncs are failing: " : "",
 			    str_or(l.status.err, ""));
 }

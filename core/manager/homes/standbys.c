@@ -182,6 +182,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 
 	to->lapsed &= s != NULL && s->lapsed;
 	to->is_final &= s != NULL && s->is_final;
+	to->has_short_lease &= s != NULL && s->has_short_lease;
 	if (s == NULL)
 		return;
 	l->halts_tasks |= s->lapsed || s->is_unheard;
@@ -198,6 +199,7 @@ add_status(struct standby_look *l, const struct standby_status *s)
 	to->missed_last_sync |= s->missed_last_sync;
 	to->freezes_much |= s->freezes_much;
 	to->pause_ms = s->pause_ms;
+	to->early_ms = s->early_ms;
 	to->method = s->method;
 	to->method_why = s->method_why;
 	to->done_bytes = s->done_bytes;
@@ -210,10 +212,11 @@ standbys_look(const struct homes_view *v, const struct volumes *all,
 	      const struct node_object *n)
 {
 	const struct volume_report *r = homes_report(v, n->head.id);
-	struct standby_look l = {
-		n, .follows = true, .is_one_state = true, .is_armed = true,
-		.status = { .lapsed = true, .is_final = true }
-	};
+	struct standby_look l = { n, .follows = true, .is_one_state = true,
+				  .is_armed = true,
+				  .status = { .lapsed = true,
+					      .is_final = true,
+					      .has_short_lease = true } };
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct volume_object *o =

@@ -3,8 +3,9 @@
  *
  * With automatic failover and no interval set by the user, a standby follows
  * the writes: it is synced again soon after each change, ahead of its regular
- * interval. No promise depends on early syncs. The data loss that the cluster
- * announces is calculated from the regular interval.
+ * interval. The first write after a rest may wait for the regular sync. The
+ * data loss that the cluster announces therefore counts on early syncs only
+ * while each of them finds changes.
  */
 #ifndef CORE_PROTOCOL_VOLUME_SYNC_PACE_H
 #define CORE_PROTOCOL_VOLUME_SYNC_PACE_H

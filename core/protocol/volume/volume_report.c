@@ -100,6 +100,8 @@ TYPE(standby_status, "StandbyStatus",
 	STRING(method_why, "MethodWhy", 112, OMIT),
 	BOOL(missed_last_sync, "MissedLastSync", 113, OMIT),
 	BOOL(is_unheard, "IsUnheard", 130, OMIT),
+	BOOL(has_short_lease, "HasShortLease", 131, OMIT),
+	U64(early_ms, "EarlyMs", 132, OMIT),
 	BOOL(lapsed, "Lapsed", 5, 0),
 	U64(loss_ms, "LossMs", 6, 0));
 #undef THIS

@@ -129,6 +129,10 @@ struct standby_status {
 	uint64_t loss_ms, tail_ms;
 	/* The home requests leases, but receives none: its tasks are frozen. */
 	bool is_unheard;
+	bool has_short_lease; /* no promise outlasts that of LEASE_SHORT_MS */
+	/* While its source is being written, the time between its early syncs;
+	 * otherwise 0. */
+	uint64_t early_ms;
 	bool is_final; /* it has the last sync of a home that has shut down */
 	bool is_late;  /* no sync has succeeded within its max_loss_ms */
 	/* This host or the home was shut down cleanly, and no sync followed. */

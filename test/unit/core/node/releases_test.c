@@ -171,6 +171,8 @@ static const char *const unmarked[] = {
 	"VolumeReport.DiscardedAt",
 	/* Without it, a host that can only send does not fail over, as before. */
 	"StandbyStatus.IsUnheard",
+	/* Without them, the announced loss is the longest, as before. */
+	"StandbyStatus.HasShortLease", "StandbyStatus.EarlyMs",
 	/* Without it, only other hosts notice a proxy that hangs. */
 	"ProxyStatus.Hangs",
 	/* Without them, a failed check is only a problem, as before. */
