@@ -219,6 +219,7 @@ on_store(struct node *n, enum event_type type)
 static void
 on_stop(struct node *n, bool host_down)
 {
+	looks_save(n);
 	if (!host_down) {
 		consensus_stop(n);
 	} else if (!n->stop.host_down) {

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -136,7 +137,10 @@ backlog_get_text(struct backlog *b, uint64_t *at, struct buf *ret)
 int
 backlog_scratch(int dir)
 {
-	int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	int fd = dir == BACKLOG_MEMORY
+			 ? memfd_create("backlog", MFD_CLOEXEC)
+			 : openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC,
+				  0600);
 
 	return fd < 0 ? -errno : fd;
 }

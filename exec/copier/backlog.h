@@ -13,7 +13,10 @@ struct backlog {
 	uint64_t window_at;
 };
 
-/* Returns a descriptor of a new file in dir that has no name. */
+/* Returns a descriptor of a new file in dir that has no name. Even an empty one
+ * makes the disk write, unlike one in BACKLOG_MEMORY, which cannot be stored.
+ */
+#define BACKLOG_MEMORY INT32_MAX
 int backlog_scratch(int dir);
 /* Syncs such a file, and gives it a name unless it has one. */
 int backlog_store(int dir, const char *name, int fd);

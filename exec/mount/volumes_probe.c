@@ -5,14 +5,20 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "exec/mount/volumes_copies.h"
+#include "exec/os/clock.h"
 #include "exec/os/fs.h"
+
+#define WRITE_S 120 /* between two probes that write */
+#define NO_VOLUME "~probe"
 
 /* Returns "/dev/sdb1", or "the disk" if that is not known. */
 static const char *
@@ -40,13 +46,29 @@ judge(const char *dir, const char *verb, int code, struct err *e)
 		       device_of(dir, &a), dir, verb, strerror(-code));
 }
 
-/* A new time needs no space, and leaves nothing behind. */
+/* On ext4, a sync of a directory waits for the journal, flushes the disk, and
+ * reports another writer's failure, even if the directory is unchanged. */
+static bool
+must_write(int fd)
+{
+	struct statfs fs;
+	struct stat st;
+
+	return fstatfs(fd, &fs) < 0 || fs.f_type != EXT4_SUPER_MAGIC ||
+	       fstat(fd, &st) < 0 ||
+	       llabs(clock_wall_ns() / NS_PER_S - st.st_mtime) >= WRITE_S;
+}
+
+/* A new time needs no space, and leaves nothing behind. Deleting a name that
+ * does not exist writes nothing, but fails or waits where a write would. */
 int
 volumes_probe_write(const char *dir, struct err *e)
 {
 	own_fd int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (fd < 0 || futimens(fd, NULL) < 0 || fsync(fd) < 0)
+	if (fd < 0 || (must_write(fd) && futimens(fd, NULL) < 0) ||
+	    (unlinkat(fd, NO_VOLUME, 0) < 0 && errno != ENOENT) ||
+	    fsync(fd) < 0)
 		return judge(dir, "written", -errno, e);
 	return 0;
 }

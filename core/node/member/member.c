@@ -84,10 +84,16 @@ load_object(struct node *n, const struct batch_row *row)
 static void
 load_rows(struct node *n, const struct stored *stored)
 {
+	const struct batch_row *looks =
+		find_row(stored, TABLE_IDENTITY, ROW_LOOKS);
 	const struct batch_row *networks;
 	struct err e;
 
 	needs_load(n, stored);
+	if (looks != NULL)
+		looks_load(n, looks->value, looks->len);
+	n->volumes.is_resumed =
+		find_row(stored, TABLE_IDENTITY, ROW_NODE) != NULL;
 	n->volumes.shutdown.is_stored =
 		find_row(stored, TABLE_IDENTITY, ROW_SHUT_DOWN) != NULL;
 	for (size_t i = 0; i < stored->row_count; i++) {

@@ -52,7 +52,8 @@ struct mirror {
 	unsigned long_pauses; /* in a row */
 	uint64_t paid_ms;     /* see ration() */
 	struct sync_pace pace;
-	bool is_written; /* probably, since its last sync began */
+	bool is_written;   /* probably, since its last sync began */
+	uint64_t early_ms; /* as in struct standby_status */
 	struct arena found_arena;
 	struct volume_report found; /* by the last round: see volume_result */
 	/* For the move of its orders: */
@@ -619,12 +620,17 @@ ended(struct node *n, struct mirror *m, const struct volume_result *r,
 	ration(n, m, r);
 	m->is_written |= r->has_changed;
 	follow_writes(m);
+	m->early_ms = r->has_changed && m->failures == 0 &&
+				      sync_pace_follows_writes(m->orders.all.v)
+			      ? m->due_ms - m->began_ms
+			      : 0;
 }
 
 static bool
 take_look(struct node *n, const struct volume_result *r)
 {
 	struct volume_orders all = { 0 };
+	const uint64_t took_ms = n->now.mono_ms - with_job(n, r->job)->began_ms;
 	bool is_stale = false;
 
 	list_each_of (struct mirror, m, &n->volumes.mirrors)
@@ -635,7 +641,8 @@ take_look(struct node *n, const struct volume_result *r)
 			is_stale |= m->is_stale;
 		}
 	return !is_stale && str_empty(r->err) &&
-	       volumes_take_look(n, &all, &r->report);
+	       volumes_take_look(n, &all, &r->report,
+				 n->now.wall_ns - as_ns(took_ms));
 }
 
 bool
@@ -686,6 +693,7 @@ report(struct node *n, const struct mirror *m, const struct volume_order *o,
 	s->reason = m->err != NULL ? m->reason : NULL;
 	s->is_overdue = m->is_overdue;
 	s->is_late = m->is_late;
+	s->early_ms = m->early_ms;
 	s->freezes_much = m->long_pauses >= FROZEN_ROUNDS;
 	s->pause_ms = m->pause_ms;
 	s->done_bytes = m->done_bytes;

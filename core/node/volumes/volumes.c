@@ -211,6 +211,7 @@ take_facts(struct node *n, struct volume_report r)
 	r.paths.count = 0;
 	v->gate.report = keep(&v->change, &r);
 	v->gate.report.paths = had.paths;
+	looks_apply(n, &v->gate.report);
 	lease_take_facts(n);
 	if (lacks_size(v, COPY_POINT))
 		due_in(n, &v->measure, 0);
@@ -341,32 +342,41 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 	n->volumes.outdated = n->volumes.change.job != 0;
 }
 
+/* Gives the standby of o what the look has found on the disk. */
+static bool
+take_found(struct volume_report *r, const struct volume_order *o,
+	   const struct volume_report *found)
+{
+	const struct volume_fact *had =
+		volume_report_copy(r, COPY_STANDBY, o->id, 0);
+	const struct volume_fact *now =
+		volume_report_copy(found, COPY_STANDBY, o->id, 0);
+
+	if (now == NULL || now->as_of <= 0 || had == NULL || !had->complete ||
+	    had->epoch != o->epoch)
+		return false;
+	r->facts.v[had - r->facts.v].as_of = now->as_of;
+	r->facts.v[had - r->facts.v].lineage = now->lineage;
+	return true;
+}
+
+/* A scan that is running may return the lineages from before the look. */
 bool
 volumes_take_look(struct node *n, const struct volume_orders *of,
-		  const struct volume_report *found)
+		  const struct volume_report *found, int64_t began_ns)
 {
 	struct volume_report r = n->volumes.gate.report;
+	bool is_whole = true;
 
 	r.facts.v = arena_dup(&n->step.arena, r.facts.v,
 			      r.facts.count * sizeof(*r.facts.v));
-	for (uint32_t i = 0; i < of->all.count; i++) {
-		const struct volume_order *o = &of->all.v[i];
-		const struct volume_fact *had =
-			volume_report_copy(&r, COPY_STANDBY, o->id, 0);
-		const struct volume_fact *now = NULL;
-
-		for (uint32_t k = 0; k < found->facts.count; k++)
-			if (str_eq(found->facts.v[k].id, o->id))
-				now = &found->facts.v[k];
-		if (n->volumes.change.job != 0 || now == NULL ||
-		    now->as_of <= 0 || had == NULL || !had->complete ||
-		    had->epoch != o->epoch)
-			return false;
-		r.facts.v[had - r.facts.v].as_of = now->as_of;
-		r.facts.v[had - r.facts.v].lineage = now->lineage;
-	}
+	for (uint32_t i = 0; i < of->all.count; i++)
+		is_whole &= take_found(&r, &of->all.v[i], found);
+	if (!is_whole)
+		return false;
+	looks_take(n, found, began_ns);
 	take_facts(n, r);
-	return true;
+	return n->volumes.change.job == 0;
 }
 
 static bool
@@ -629,6 +639,7 @@ volumes_fini(struct node *n)
 	comparisons_fini(n);
 	disk_probe_fini(n);
 	arena_fini(&v->leases.arena);
+	arena_fini(&v->looks.arena);
 	arena_wipe(&v->orders_arena);
 	arena_fini(&v->busy_arena);
 	arena_fini(&v->written_arena);

@@ -11,6 +11,7 @@
 #include "core/base/list.h"
 #include "core/node/volumes/last_sync.h"
 #include "core/node/volumes/lease.h"
+#include "core/node/volumes/looks.h"
 #include "core/node/volumes/disk_probe.h"
 #include "core/node/volumes/write_hints.h"
 #include "core/protocol/volume/volume_job.h"
@@ -40,6 +41,8 @@ struct node_volumes {
 	struct list mirrors;   /* mirrors.c */
 	struct list comparers; /* comparisons.c */
 	struct node_leases leases;
+	bool is_resumed; /* an earlier daemon has run under this node's ID */
+	struct node_looks looks;
 	struct shutdown_record shutdown;
 	struct disk_probe probe;
 	struct last_sync last_sync;
@@ -79,7 +82,7 @@ void volumes_cancel(struct node *n, uint64_t job);
 /* Records the new timestamps and lineages after a job that found no changes (a
  * look). Returns false if a scan is needed to learn them. */
 bool volumes_take_look(struct node *n, const struct volume_orders *of,
-		       const struct volume_report *found);
+		       const struct volume_report *found, int64_t began_ns);
 
 /* ---- lineages.c ---------------------------------------------------------- */
 

@@ -51,9 +51,9 @@ struct volume_job {
 	/* STANDBY: the last sync failed or was long ago, or the home is
 	 * shutting down. The sync then scans all files before its pause. */
 	bool is_behind;
-	/* STANDBY: the job is a look, and may cover several groups. It updates
-	 * the timestamps of their copies if none has changed, and fails
-	 * otherwise. It never pauses a task. */
+	/* STANDBY: the job is a look, and may cover several groups. It reports
+	 * the timestamps and lineages of their copies if none has changed, and
+	 * fails otherwise. It never pauses a task, and commits nothing. */
 	bool only_looks;
 	uint64_t check; /* enum volume_check */
 };

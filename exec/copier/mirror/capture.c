@@ -256,6 +256,16 @@ choose_names(struct capture *c)
 	return r < 0 ? r : 0;
 }
 
+static enum catalog_extent
+extent_of(const struct capture *c)
+{
+	if (c->is_short)
+		return CATALOG_SOME;
+	if (c->c.pass == PASS_LOOK)
+		return CATALOG_LOOK;
+	return c->c.pass == PASS_PAUSED ? CATALOG_ALL : CATALOG_TIDY;
+}
+
 int
 capture_read(struct capture *c)
 {
@@ -264,18 +274,18 @@ capture_read(struct capture *c)
 			     &c->spool_fd, &c->fresh.fd, &c->edits.fd };
 	const bool may_track = c->c.marking->round->client.fd > 0;
 	const struct copier_stream file = wire_file(&c->spool_fd);
-	const enum catalog_extent all = paused ? CATALOG_ALL : CATALOG_TIDY;
+	const int scratch =
+		c->c.pass == PASS_LOOK ? BACKLOG_MEMORY : c->c.catalog->dir;
 	const uint64_t began_ms = clock_mono_ms();
 	int r = choose_names(c);
 
 	if (r < 0)
 		return r;
-	r = catalog_follow(&c->next, c->c.catalog,
-			   c->is_short ? CATALOG_SOME : all);
+	r = catalog_follow(&c->next, c->c.catalog, extent_of(c));
 	c->has_next = true;
 	for (size_t i = 0; r >= 0 && i < ARRAY_LEN(fds) - (may_track ? 0 : 2);
 	     i++)
-		r = *fds[i] = backlog_scratch(c->next.dir);
+		r = *fds[i] = backlog_scratch(scratch);
 	if (r < 0)
 		return catalog_fail(r, c->e);
 	if (paused) {
@@ -285,7 +295,7 @@ capture_read(struct capture *c)
 	if (c->is_short)
 		return visit_list(c, visit_name, false)
 			       ?: visit_list(c, visit_dir, true);
-	r = walk_run(&c->walk, c->next.dir);
+	r = walk_run(&c->walk, scratch);
 	c->c.catalog->walk_due_ms = c->next.walk_due_ms =
 		began_ms + min_u64((clock_mono_ms() - began_ms) * WALK_SHARE,
 				   WALK_EVERY_MS);

@@ -91,10 +91,10 @@ read_head(int dir, struct head *h)
 
 /* See inventory_begin() for the advice. */
 static int
-begin_files(struct catalog *l, int pieces_fd)
+begin_files(struct catalog *l, int scratch, int pieces_fd)
 {
-	l->rows.fd = backlog_scratch(l->dir);
-	l->names.fd = backlog_scratch(l->dir);
+	l->rows.fd = backlog_scratch(scratch);
+	l->names.fd = backlog_scratch(scratch);
 	l->pieces.fd = pieces_fd;
 	l->newer.fd = l->newer_names.fd = l->edits.fd = l->edit_log.fd = -1;
 	(void)posix_fadvise(l->rows.fd, 0, 0, POSIX_FADV_RANDOM);
@@ -138,7 +138,7 @@ catalog_open(struct catalog *l, int dir, uint64_t stamp)
 	*l = (struct catalog){ dir, .booted_ms = origin_booted_ms(),
 			       .surveyed_ms = clock_mono_ms() };
 	random_fill(&l->secret, sizeof(l->secret));
-	return begin_files(l, backlog_scratch(dir));
+	return begin_files(l, dir, backlog_scratch(dir));
 }
 
 bool
@@ -188,9 +188,10 @@ catalog_follow(struct catalog *l, struct catalog *old,
 			       .walk_due_ms = old->walk_due_ms };
 	l->shares_pieces = extent != CATALOG_TIDY || !catalog_is_untidy(old);
 	l->pieces.written = l->shares_pieces ? len : 0;
-	r = begin_files(l, l->shares_pieces
-				   ? fcntl(old->pieces.fd, F_DUPFD_CLOEXEC, 0)
-				   : backlog_scratch(l->dir));
+	r = begin_files(l, extent == CATALOG_LOOK ? BACKLOG_MEMORY : l->dir,
+			l->shares_pieces
+				? fcntl(old->pieces.fd, F_DUPFD_CLOEXEC, 0)
+				: backlog_scratch(l->dir));
 	if (r == 0)
 		r = backlog_flush(&old->pieces);
 	if (r == 0)

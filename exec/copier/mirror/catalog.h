@@ -86,6 +86,7 @@ enum catalog_extent {
 	CATALOG_SOME, /* for catalog_take_in() */
 	CATALOG_ALL,
 	CATALOG_TIDY, /* all, perhaps with a new file of pieces */
+	CATALOG_LOOK, /* all, in memory; it cannot be committed */
 };
 /* Starts the next catalog. */
 int catalog_follow(struct catalog *l, struct catalog *old,

@@ -135,28 +135,21 @@ make_data(int dir, struct err *e)
 	return errno != 0 ? failed("create", MIRROR_DATA, e) : 0;
 }
 
-static bool
-has_own_next(const struct mirror_receiver *config, size_t i)
-{
-	return i == 0 || config->begins_group[i];
-}
-
 int
 mirror_prepare(const struct mirror_receiver *config, struct err *e)
 {
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < config->count; i++) {
+	for (size_t i = 0; r == 0 && !config->only_looks && i < config->count;
+	     i++) {
 		const int dir = config->dirs[i];
 		own_fd int next =
-			has_own_next(config, i)
-				? subpath_open_name(dir, NEXT,
-						    O_WRONLY | O_CREAT | O_EXCL)
-				: -1;
+			i == 0 ? subpath_open_name(dir, NEXT,
+						   O_WRONLY | O_CREAT | O_EXCL)
+			       : -1;
 
-		if (has_own_next(config, i) ? next < 0
-					    : linkat(config->dirs[i - 1], NEXT,
-						     dir, NEXT, 0) < 0)
+		if (i == 0 ? next < 0
+			   : linkat(config->dirs[0], NEXT, dir, NEXT, 0) < 0)
 			return failed("create", NEXT, e);
 		if (fs_remove_at(dir, SERIES_HANDED, NULL) < 0)
 			return failed("remove", SERIES_HANDED, e);
@@ -192,7 +185,6 @@ journal_commit(const struct mirror_receiver *config, int64_t as_of,
 	       struct err *e)
 {
 	const struct mirror_state next = { as_of, config->label };
-	int r = 0;
 
 	for (size_t i = 0; i < config->count; i++) {
 		if (config->in_place && take_handed(config->dirs[i], e) < 0)
@@ -200,10 +192,7 @@ journal_commit(const struct mirror_receiver *config, int64_t as_of,
 		if (fsync(config->dirs[i]) < 0)
 			return failed("sync", NEXT, e);
 	}
-	for (size_t i = 0; r == 0 && i < config->count; i++)
-		if (has_own_next(config, i))
-			r = journal_write_note(config->dirs[i], NEXT, next, e);
-	return r;
+	return journal_write_note(config->dirs[0], NEXT, next, e);
 }
 
 static int

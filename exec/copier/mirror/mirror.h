@@ -89,10 +89,6 @@ struct mirror_receiver {
 	 */
 	bool is_behind;
 	bool only_looks; /* as in struct volume_job */
-	/* For a look: marks the copies that start a new group, with its own
-	 * state file. A later round of one group must not touch another group's
-	 * state; see survey_is_due(). */
-	bool begins_group[MIRROR_VOLUMES_MAX];
 	enum volume_check check;
 	uint64_t every_ms; /* between two rounds, for CHECK_DUE */
 	void (*progress)(void *ctx, uint64_t bytes); /* may be NULL */

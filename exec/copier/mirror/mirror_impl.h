@@ -9,6 +9,8 @@
  *   PASS paused            * patch, END len: the pause in ms
  *   DONE stamp               DONE
  *
+ * After a look, DONE has no stamp, and both sides keep their state.
+ *
  * The END of a patch also says how the sender finds changes, and why. It may
  * ask for another pass before the pause.
  *
@@ -103,7 +105,7 @@ uint64_t rehearse_pause(int data, struct catalog *l, bool is_watched,
 int survey_send(int dir, const struct piece_secret *secret, struct wire *w,
 		struct err *e);
 /* Returns whether anything has changed the copy since its last round. */
-bool survey_is_due(int dir, struct watch *w);
+bool survey_is_due(int dir, int scratch, struct watch *w);
 int survey_receive(struct catalog *l, struct wire *w, struct err *e);
 
 /* ---- patch.c ------------------------------------------------------------- */

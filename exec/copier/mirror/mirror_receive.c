@@ -119,7 +119,9 @@ static bool
 was_changed(const struct receiver *r, size_t i)
 {
 	struct watch w = { .fd = r->config->watchers[i] };
-	const bool is_due = survey_is_due(r->config->dirs[i], &w);
+	const int dir = r->config->dirs[i];
+	const bool is_due = survey_is_due(
+		dir, r->config->only_looks ? BACKLOG_MEMORY : dir, &w);
 
 	if (!is_due)
 		watch_ask(&w, WATCH_STAY);
@@ -319,7 +321,10 @@ run(struct receiver *r)
 
 	for (size_t i = 0; code == 0 && i < r->config->count; i++)
 		code = agree_on_state(r, i);
-	return code ?: take_passes(r, &as_of) ?: commit(r, as_of);
+	code = code ?: take_passes(r, &as_of);
+	if (code == 0 && r->config->only_looks)
+		return ask(r, &(struct copier_record){ .kind = COPIER_DONE });
+	return code ?: commit(r, as_of);
 }
 
 int

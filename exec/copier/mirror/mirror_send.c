@@ -1,5 +1,6 @@
 /* mirror_send.c - the sender's side of a round; see mirror_impl.h. */
 #include <errno.h>
+#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -15,6 +16,8 @@
 
 /* After a longer pass over tracked files, another one shortens the pause. */
 #define TRACKED_PASS_MS 250
+/* After more changes between two snapshots, the next one has some, too. */
+#define FEW_CHANGES_BYTES (256U << 10)
 /* An empty file next to the catalog: a round with many names has failed. */
 #define WATCHER_WANTED WATCH_SOCKET ".wanted"
 /* Volumes with fewer names cannot add up to WATCH_NAMES_MIN in one round. */
@@ -29,7 +32,9 @@ struct sender {
 	struct marking_round tracker;
 	struct marking markings[MIRROR_VOLUMES_MAX];
 	bool may_move[MIRROR_VOLUMES_MAX];
+	uint64_t stamps[MIRROR_VOLUMES_MAX]; /* of the copies */
 	size_t opened;
+	unsigned live_passes;
 	bool is_first;	  /* a copy is still empty */
 	uint64_t pass_ms; /* that the last live pass took */
 	struct err *e;
@@ -140,6 +145,7 @@ open_volume(struct sender *s)
 	s->opened++;
 	s->is_first |= state.stamp == 0;
 	s->may_move[i] = state.may_move;
+	s->stamps[i] = state.stamp;
 	r = recall(s, i, state.stamp);
 	if (r > 0 && !has_snapshots(s, i)) {
 		const int audited = audit(s, i, state.len == SCRUB_SLICES);
@@ -249,6 +255,17 @@ wants_pass(struct sender *s, struct marking *t, uint64_t took_ms)
 			     (s->pass_ms == 0 || took_ms < s->pass_ms / 4 * 3));
 }
 
+/* A snapshot of running writers is only as good as a power cut. But if a second
+ * one has no changes, the first was exact, and the tasks need no pause. */
+static bool
+may_spare_pause(const struct sender *s)
+{
+	for (size_t i = 0; i < s->config->count; i++)
+		if (s->config->ways[i] != MIRROR_BY_SNAPSHOTS)
+			return false;
+	return s->live_passes == 0 && wire_bytes(s->wire) < FEW_CHANGES_BYTES;
+}
+
 /* A snapshot before the pause writes the volume's changes to the disk. So it is
  * also taken if nothing is sent. */
 static int
@@ -287,8 +304,11 @@ live_pass(struct sender *s, enum mirror_pass pass)
 			r = send_live(s, i, pass, &end.len);
 		end.wants_pass = wants_pass(s, &s->markings[i],
 					    clock_mono_ms() - began_ms);
+		end.wants_pass |=
+			i + 1 == s->config->count && may_spare_pause(s);
 		r = r ?: answer_end(s, i, end);
 	}
+	s->live_passes++;
 	s->pass_ms = clock_mono_ms() - began_ms;
 	return r;
 }
@@ -403,18 +423,22 @@ paused_pass(struct sender *s)
 }
 
 /* A catalog that is lost only costs a survey. Copies on this host are rare, and
- * their clones would slow the writers down meanwhile. */
+ * their clones would slow the writers down meanwhile. After a look, only the
+ * progress of an audit is new. */
 static void
 commit_catalog(struct sender *s, size_t i, uint64_t stamp)
 {
 	struct catalog *l = &s->catalogs[i];
+	const bool is_new =
+		stamp != 0 || memcmp(&l->tracking, &s->markings[i].state,
+				     sizeof(l->tracking)) != 0;
 
 	l->tracking = s->markings[i].state;
 	shadow_sweep(l, s->config->is_local);
 	if (l->rows.count < SHARE_NAMES_MIN)
 		(void)unlinkat(l->dir, WATCHER_WANTED, 0); /* if it exists */
-	if (catalog_commit(l, stamp) == 0 && !s->config->is_local &&
-	    uses_watcher(s, i))
+	if ((!is_new || catalog_commit(l, stamp ?: s->stamps[i]) == 0) &&
+	    !s->config->is_local && uses_watcher(s, i))
 		watch_ask(&s->watches[i], WATCH_STAY);
 }
 
@@ -422,10 +446,10 @@ static int
 commit(struct sender *s, uint64_t stamp)
 {
 	for (size_t i = 0; i < s->opened; i++)
-		if (has_snapshots(s, i))
-			series_commit(&s->series[i], stamp);
-		else
+		if (!has_snapshots(s, i))
 			commit_catalog(s, i, stamp);
+		else if (stamp != 0)
+			series_commit(&s->series[i], stamp);
 	return answer(s, (struct copier_record){ .kind = COPIER_DONE });
 }
 

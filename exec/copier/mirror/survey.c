@@ -233,7 +233,7 @@ mirror_copy_wants_watcher(int dir)
 
 /* The state gets its name after the last change of a round. */
 bool
-survey_is_due(int dir, struct watch *w)
+survey_is_due(int dir, int scratch, struct watch *w)
 {
 	own_fd int data =
 		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
@@ -248,7 +248,8 @@ survey_is_due(int dir, struct watch *w)
 	if (is_touched(&s, dir, MIRROR_DATA))
 		r = -ESTALE;
 	else
-		r = w->is_all ? walk_run(&s.walk, dir) : check_watched(&s, w);
+		r = w->is_all ? walk_run(&s.walk, scratch)
+			      : check_watched(&s, w);
 	if (s.names >= WATCH_NAMES_MIN && s.walk.origin.has_true_times &&
 	    !subvolume_is(data) && !mirror_copy_wants_watcher(dir))
 		(void)fs_write_synced_at(dir, MANY, "", 0, &ignored);

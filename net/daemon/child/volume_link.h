@@ -20,7 +20,13 @@
 
 struct stream;
 
-enum volume_purpose { ASK_FOR_MOVE, ASK_FOR_STANDBY, ASK_FOR_COMPARISON };
+/* The previous release refuses a look, so each standby gets a sync. */
+enum volume_purpose {
+	ASK_FOR_MOVE,
+	ASK_FOR_STANDBY,
+	ASK_FOR_COMPARISON,
+	ASK_FOR_LOOK,
+};
 
 struct volume_ask {
 	char move[ID_LEN], id[ID_LEN]; /* move may be all zero */

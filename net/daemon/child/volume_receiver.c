@@ -108,8 +108,10 @@ connect_to_source(struct round *w, struct err *e)
 }
 
 static enum volume_purpose
-purpose_of(const struct volume_order *o)
+purpose_of(const struct volume_job *job, const struct volume_order *o)
 {
+	if (job->only_looks)
+		return ASK_FOR_LOOK;
 	if (o->verb == VOLUME_COMPARE)
 		return ASK_FOR_COMPARISON;
 	return o->verb == VOLUME_STANDBY ? ASK_FOR_STANDBY : ASK_FOR_MOVE;
@@ -124,7 +126,8 @@ ask(struct round *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < count; i++) {
 		const struct volume_order *o = &w->o[i];
 		struct volume_ask q = { .is_last = o->last,
-					.purpose = (uint8_t)purpose_of(o),
+					.purpose =
+						(uint8_t)purpose_of(w->job, o),
 					.has_next = i + 1 < count };
 
 		if (!str_empty(o->move))
@@ -306,8 +309,6 @@ open_mirrors(struct round *w, const char *dir, struct mirror_receiver *c,
 		r = c->dirs[i] = copies_open_mirror(dir, &w->o[i], e);
 		if (r >= 0 && !c->in_place)
 			read_standby(w, dir, i);
-		c->begins_group[i] = c->only_looks && i > 0 &&
-				     !str_eq(w->o[i].group, w->o[i - 1].group);
 		c->label = copies_label(c->label, str_or(w->o[i].id, ""),
 					w->o[i].epoch, &w->arena);
 	}

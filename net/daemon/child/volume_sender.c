@@ -76,6 +76,12 @@ is_id(const char *id, const char asked[ID_LEN])
 	return id_valid(str_or(id, "")) && memcmp(id, asked, ID_LEN) == 0;
 }
 
+static bool
+is_for_standby(const struct volume_ask *ask)
+{
+	return ask->purpose == ASK_FOR_STANDBY || ask->purpose == ASK_FOR_LOOK;
+}
+
 /* An offer for a standby has a limit for the pause. */
 static bool
 serves(const struct volume_order *o, const struct volume_ask *ask)
@@ -85,7 +91,7 @@ serves(const struct volume_order *o, const struct volume_ask *ask)
 
 	if (ask->purpose == ASK_FOR_COMPARISON)
 		return has_epoch;
-	if (ask->purpose == ASK_FOR_STANDBY)
+	if (is_for_standby(ask))
 		return has_epoch && o->pause_ms > 0 &&
 		       (!ask->is_last || is_id(o->move, ask->move));
 	return ask->purpose == ASK_FOR_MOVE && is_id(o->move, ask->move);
@@ -125,7 +131,8 @@ struct round {
 	struct tracker_link tracker;
 	struct pausing pausing;
 	struct buf descriptions[MIRROR_VOLUMES_MAX];
-	bool is_synced; /* a standby's round has ended without an error */
+	bool only_looks; /* so it copies nothing, and the lineages stay */
+	bool is_synced;	 /* a standby's round has ended without an error */
 	struct err e;
 };
 
@@ -179,9 +186,12 @@ open_offer(struct round *w, const struct volume_order *o, bool last,
 		return err_set(&w->e, -EBUSY, "the volume may still be in use");
 	p = (struct volume_preface){ volume_dir_read(path, name, &a),
 				     f.lineage };
-	(void)lineage_file_change(AT_FDCWD, path, &p.lineage,
-				  tracking_step(w->job, &f, LINEAGE_COPIED, &a),
-				  &w->e);
+	(void)lineage_file_change(
+		AT_FDCWD, path, &p.lineage,
+		tracking_step(w->job, &f,
+			      w->only_looks ? LINEAGE_OPENED : LINEAGE_COPIED,
+			      &a),
+		&w->e);
 	model_json_write(&volume_preface_type, &p, ret_preface);
 	return open_dir(arena_printf(&a, "%s/_data", path), &w->e);
 }
@@ -325,8 +335,8 @@ read_asks(struct stream *s, struct volume_ask ret[MIRROR_VOLUMES_MAX])
 	for (int i = 0; i < MIRROR_VOLUMES_MAX; i++) {
 		int r = stream_read_all(s, &ret[i], sizeof(*ret));
 
-		if (r < 0 || (ret[i].purpose != ASK_FOR_STANDBY &&
-			      (i > 0 || ret[i].has_next)))
+		if (r < 0 ||
+		    (!is_for_standby(&ret[i]) && (i > 0 || ret[i].has_next)))
 			return r < 0 ? r : -EPROTO;
 		if (!ret[i].has_next)
 			return i + 1;
@@ -376,13 +386,12 @@ serve(struct round *w)
 		if (asks[i].purpose == ASK_FOR_COMPARISON)
 			return serve_comparison(w, o);
 		live.name = o->name;
+		w->only_looks = asks[i].purpose == ASK_FOR_LOOK;
 		if (add_volume(w, o, asks[i].is_last,
-			       asks[i].purpose == ASK_FOR_STANDBY ? &live
-								  : NULL) < 0)
+			       is_for_standby(&asks[i]) ? &live : NULL) < 0)
 			return answer(w->stream, VOLUME_REFUSED, w->e.msg);
 	}
-	return count < 0 ? count
-			 : send_round(w, asks[0].purpose == ASK_FOR_STANDBY);
+	return count < 0 ? count : send_round(w, is_for_standby(&asks[0]));
 }
 
 int

@@ -361,7 +361,8 @@ commit_standbys(struct job *j)
 		to->fact.lineage = j->next[i].fact.lineage;
 		to->files = j->next[i].files;
 		to->state_us = j->next[i].state_us;
-		to->fact.as_of = j->next[i].fact.as_of;
+		if (!j->job.only_looks)
+			to->fact.as_of = j->next[i].fact.as_of;
 		to->fact.epoch = j->job.orders.all.v[i].epoch;
 		if (j->job.only_looks)
 			*array_push(&j->result.report.facts, &j->arena) =
@@ -397,7 +398,10 @@ capture(struct job *j)
 			fail(j, "the source does not serve it", true);
 			return;
 		}
-		j->next[i].fact.lineage = lineages_send(j->source, from->inode);
+		j->next[i].fact.lineage =
+			j->job.only_looks
+				? from->fact.lineage
+				: lineages_send(j->source, from->inode);
 		j->next[i].files = from->files;
 		j->next[i].files.torn |= !pauses_all(j, from);
 		j->next[i].state_us = w->us;

@@ -562,3 +562,33 @@ def test_looks_share_a_connection_and_survive_its_end():
             wait_for("the tunnel ends", lambda old=old: old not in tunnels())
         other.start()
         syncs()
+
+
+@long
+def test_a_standby_at_rest_stays_current_without_writes_and_across_a_restart():
+    def records():
+        return {name: os.stat(name).st_ctime_ns for top in (one.root + "/volumes/db", copies(two, "standby")[0] + "/..")
+                for name in glob.glob(top + "/**", recursive=True)}
+
+    def is_quiet():
+        before = records()
+        for _ in range(2):
+            standby(c, "db", time.time())
+        return records() == before
+    with Cluster(managers=1, workers=2) as c:
+        m, one, two = c.hosts
+        load(c)
+        keeper(c, "db", *WORKERS, volume=with_standby("db", "standby.every=3s"), on=one)
+        standby(c, "db")
+        wait_for("its timestamp advances while no file changes", is_quiet, 120)
+        since = time.time()
+        standby(c, "db", since)
+        one.pause()  # so that no sync follows the restart
+        two.stop()
+        two.start()
+        c.wait_ready([two], by=[m])
+        time.sleep(2)  # for the report of the new daemon
+        check(datetime.fromisoformat(standbys(m, "db")[0]["AsOf"]).timestamp() > since, "it has become older")
+        one.resume()
+        put(path(one, "db", "new"), b"rows")
+        wait_for("it gets the next write", lambda: os.path.exists(copies(two, "standby")[0] + "/new"), 60)

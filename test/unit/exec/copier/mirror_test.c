@@ -242,8 +242,9 @@ look_around_changes(void)
 		as_of = settle_both();
 		only_looks = true;
 		exact_mirror();
-		OK(settle_both() > as_of);
-		as_of = settle_both();
+		EQ(settle_both(), as_of);
+		/* The sender has kept its stamp, too. */
+		exact_mirror();
 		settle();
 		sh("%s", changes[i]);
 		r = try_mirror((struct round){ 0 });
@@ -253,7 +254,7 @@ look_around_changes(void)
 	}
 }
 
-T(a_look_renews_the_state_only_if_nothing_has_changed)
+T(a_look_keeps_the_state_and_fails_at_any_change)
 {
 	two_hosts();
 	look_around_changes();
@@ -686,6 +687,18 @@ T(with_snapshots_only_the_changes_are_read)
 	settle();
 	sh("echo >>" COPY "/$(ls -U " COPY " | grep '[0-9]' | tail -n 1)");
 	exact_mirror();
+}
+
+T(few_changes_need_no_pause_if_a_second_snapshot_has_none)
+{
+	two_hosts_with_snapshots();
+	EQ(subvolume_mkdir(AT_FDCWD, SOURCE2, 0755), 0);
+	exact_mirror();
+	write_at(SOURCE "/small", 0, KIB, 1);
+	write_at(SOURCE2 "/small", 0, KIB, 1);
+	OK(!exact_mirror().progress.listed);
+	sh("head -c 1M /dev/urandom >" SOURCE "/large");
+	OK(exact_mirror().progress.listed);
 }
 
 /* A send stream has no path beyond PATH_MAX. */
