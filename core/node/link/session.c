@@ -242,6 +242,7 @@ open_session(struct node *n, struct session *s, const struct message *m)
 	s->wait_ms = s->refused = 0;
 	s->report_ms = 0;
 	s->beat_ms = UINT64_MAX;
+	s->heard_ms = n->now.mono_ms;
 	if (n->phase == NODE_WORKER)
 		choice_worked(s);
 	force_new_cluster_heard(n, b->forces);
@@ -367,6 +368,7 @@ heard(struct node *n, void *ctx, const struct message *m, const char *why)
 		leave_manager(n, s);
 	} else if (m->kind == MESSAGE_HEARD) {
 		s->refused = 0;
+		s->heard_ms = n->now.mono_ms;
 		s->beat_ms = n->now.mono_ms + until_next(m->heartbeat);
 		session_send_reports(n);
 	} else if (++s->refused >= REFUSED_MAX) {
@@ -627,6 +629,20 @@ session_manager_dead(struct node *n, const char *node_id)
 		n->session->doubted = true;
 		n->session->beat_ms = n->now.mono_ms;
 	}
+}
+
+void
+session_probe(struct node *n)
+{
+	if (session_is_open(n))
+		n->session->beat_ms = n->now.mono_ms;
+}
+
+bool
+session_was_answered(const struct node *n, uint64_t since_ms)
+{
+	return session_is_open(n) &&
+	       (is_local(n->session) || n->session->heard_ms >= since_ms);
 }
 
 static bool

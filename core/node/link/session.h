@@ -60,6 +60,10 @@ void session_link_down(struct node *n, const struct peer_link *l);
  * session, because its packets may get lost while the link works, and any node
  * can lie. */
 void session_manager_dead(struct node *n, const char *node_id);
+/* Sends a heartbeat now. */
+void session_probe(struct node *n);
+/* Returns whether the leader has answered since then, or is this node. */
+bool session_was_answered(const struct node *n, uint64_t since_ms);
 void session_on_settings(struct node *n, const struct sender *from,
 			 const struct message *m);
 void session_on_assign(struct node *n, const struct sender *from,

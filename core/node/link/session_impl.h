@@ -55,8 +55,9 @@ struct session {
 	uint64_t until_ms; /* DIALLING */
 	/* DIALLING: the link is up, and the certificate is renewed first. */
 	bool renews;
-	uint64_t beat_ms; /* OPEN: the next heartbeat */
-	bool beating;	  /* a heartbeat waits for its answer */
+	uint64_t beat_ms;  /* OPEN: the next heartbeat */
+	uint64_t heard_ms; /* when the leader last answered */
+	bool beating;	   /* a heartbeat waits for its answer */
 	/* Gossip considers the manager dead: shortens the next heartbeat's
 	 * timeout. */
 	bool doubted;

@@ -33,7 +33,9 @@ struct lease {
 	uint64_t span_ms;      /* of the last answer */
 	uint64_t extension_ms; /* 0: the last answer gave no short lease */
 	uint64_t ask_ms, wary_ms;
-	unsigned asks; /* since the last answer */
+	unsigned asks;	     /* since the last answer */
+	uint64_t doubted_ms; /* when asks reached DOUBTED */
+	bool is_unanswered;  /* as the leader is told */
 	bool enforced, lapsed;
 	bool is_only; /* the copy has no other guard */
 };
@@ -48,7 +50,7 @@ struct promise {
 	 * daemon that has sent its last sync. */
 	uint64_t nonce, final_nonce;
 	unsigned unheard; /* consecutive requests with is_frozen */
-	bool lapsed;
+	bool lapsed, is_short;
 	bool home_shuts_down; /* the daemon of nonce has asked for a last sync
 			       */
 	bool predates_boot;   /* no sync since this host's clean shutdown */
@@ -204,8 +206,9 @@ remember_promises(struct node *n, const struct node_leases *old)
 {
 	struct node_leases *all = &n->volumes.leases;
 
-	all->unknown_until_ms =
-		old->unknown_until_ms ?: n->now.mono_ms + LEASE_PROMISE_MS;
+	all->unknown_until_ms = old->unknown_until_ms;
+	if (all->unknown_until_ms == 0 && n->volumes.is_resumed)
+		all->unknown_until_ms = n->now.mono_ms + LEASE_PROMISE_MS;
 	for (uint32_t i = 0; i < old->promises.count; i++)
 		if (volume_report_copy(&n->volumes.gate.report, COPY_STANDBY,
 				       old->promises.v[i].id, 0) == NULL)
@@ -323,7 +326,11 @@ may_promise(const struct volume_fact *f)
 static void
 promise(struct node *n, struct promise *p, uint64_t lease_ms)
 {
+	const bool was_short = p->is_short;
+
 	p->until_ms = max_u64(p->until_ms, p->asked_ms + promise_ms(lease_ms));
+	p->is_short = p->until_ms <= p->asked_ms + promise_ms(LEASE_SHORT_MS);
+	n->volumes.dirty |= p->is_short != was_short;
 	if (!p->lapsed || p->until_ms <= n->now.mono_ms)
 		return;
 	p->lapsed = false;
@@ -339,6 +346,17 @@ count_unheard(struct node *n, struct promise *p, bool is_frozen)
 	n->volumes.dirty |= was_unheard != (p->unheard == UNHEARD);
 }
 
+/* A disk that is reverted may bring back a standby that has taken over since.
+ * Only the leader knows that, so frozen tasks wait for it like new ones. */
+static bool
+may_thaw(const struct node *n, const struct volume_order *o, uint64_t epoch)
+{
+	const struct volume_gate *g = &n->volumes.gate;
+
+	return g->has_orders ? o != NULL && o->epoch == epoch
+			     : !g->awaits_orders;
+}
+
 static void
 take_request(struct node *n, const char *addr, struct packet q)
 {
@@ -348,7 +366,8 @@ take_request(struct node *n, const char *addr, struct packet q)
 	const struct volume_order *o = order_of(n, q.id);
 
 	if (p == NULL || !volume_fact_is(f, q.id, q.epoch) || !may_promise(f) ||
-	    !str_eq(q.standby, n->node_id))
+	    !str_eq(q.standby, n->node_id) ||
+	    (q.is_frozen && !may_thaw(n, o, q.epoch)))
 		return;
 	if (q.nonce != p->final_nonce)
 		p->final_nonce = 0;
@@ -443,7 +462,6 @@ renew(struct node *n, struct lease *l, const struct packet *q)
 
 	if (l->until_ms != 0 && now_ms >= l->since_ms + HICCUP_MS)
 		be_wary(n, l);
-	n->volumes.dirty |= l->asks >= UNANSWERED;
 	l->since_ms = q->asked_ms + 1; /* earlier answers are of no use now */
 	l->until_ms = max_u64(l->until_ms, q->asked_ms + span_of(q->lease_ms));
 	l->extension_ms = q->is_short ? q->asked_ms + LEASE_MS : 0;
@@ -538,7 +556,10 @@ ask(struct node *n, struct lease *l)
 			    "standby or a manager responds",
 			    l->name);
 	l->lapsed = lapsed;
-	n->volumes.dirty |= ++l->asks >= UNANSWERED;
+	if (++l->asks == DOUBTED) {
+		l->doubted_ms = n->now.mono_ms;
+		session_probe(n);
+	}
 	if (l->asks == DOUBTED && is_short(l))
 		session_manager_dead(n, l->peer);
 	send_to(n, alive_addr(n, l->peer),
@@ -547,6 +568,19 @@ ask(struct node *n, struct lease *l)
 				  LEASE_MS, may_be_short(n, l),
 				  l->asks > UNANSWERED &&
 					  l->until_ms <= n->now.mono_ms });
+}
+
+/* The leader then disarms the standby. If its order to drop the guard could not
+ * arrive, the tasks would stay frozen, and no failover would replace them. */
+static void
+judge_silence(struct node *n, struct lease *l)
+{
+	const bool was_unanswered = l->is_unanswered;
+
+	l->is_unanswered =
+		l->asks >= UNANSWERED &&
+		(was_unanswered || session_was_answered(n, l->doubted_ms));
+	n->volumes.dirty |= l->is_unanswered != was_unanswered;
 }
 
 static void
@@ -569,6 +603,7 @@ step_leases(struct node *n)
 			l->ask_ms = n->now.mono_ms + ask_again_ms(l);
 			ask(n, l);
 		}
+		judge_silence(n, l);
 	}
 }
 
@@ -615,7 +650,7 @@ lease_report(struct node *n, struct volume_report *to)
 			g->enforced = l != NULL && l->enforced;
 			g->unanswered =
 				l != NULL &&
-				(l->asks >= UNANSWERED ||
+				(l->is_unanswered ||
 				 last_sync_has_failed(n, l->id, l->peer));
 		}
 	for (uint32_t i = 0; i < all->promises.count; i++) {
@@ -628,6 +663,7 @@ lease_report(struct node *n, struct volume_report *to)
 			p->id,
 			.lapsed = p->lapsed,
 			.is_unheard = p->unheard == UNHEARD,
+			.has_short_lease = p->is_short,
 			.is_final = p->lapsed && p->final_nonce != 0,
 			.missed_last_sync = p->predates_boot ||
 					    (p->lapsed && p->home_shuts_down &&

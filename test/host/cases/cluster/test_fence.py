@@ -72,13 +72,16 @@ def signal_supervisors(host, number):
         os.kill(pid, number)
 
 
-def check_one_writer(mount=None):
+def check_one_writer(mount=None, number=signal.SIGKILL):
     with Cluster(managers=1, workers=2) as c, contextlib.ExitStack() as stack:
         old, new = start(c, mount)
         established = {name: stack.enter_context(connect(old, name)) for name in SERVICES}
         check(all(map(confirms, established.values())), "the primary confirms orders")
-        old.kill()
-        signal_supervisors(old, signal.SIGKILL)
+        if number == signal.SIGKILL:
+            old.kill()
+        else:
+            old.pause()
+        signal_supervisors(old, number)
         for name, connection in established.items():
             wait_for(f"{name} fails over", lambda: serves(new, name), 60)
             check(not confirms(connection, b"late\n"), f"{name} confirms on an established connection")
@@ -93,6 +96,12 @@ def check_one_writer(mount=None):
 @real_timeouts
 def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_failover():
     check_one_writer()
+
+
+@long
+@real_timeouts
+def test_the_same_holds_if_they_are_only_stopped():
+    check_one_writer(number=signal.SIGSTOP)
 
 
 @long
