@@ -9,6 +9,7 @@
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/witness.h"
 #include "core/manager/name_clash.h"
 #include "core/manager/system/system.h"
 #include "core/model/backup_job.h"
@@ -98,6 +99,7 @@ find_hit(struct outage *o)
 
 		if (!str_eq(x->node_id, o->n->head.id) ||
 		    claims_waiting(o->s->homes, x) == NULL ||
+		    witness_of_volume(o->s->homes, x) != NULL ||
 		    (!is_down && !homes_is_on_failed_disk(o->s->homes, x)))
 			continue;
 		add_application(o->s, &o->waiting, x);

@@ -12,6 +12,7 @@
 #include "core/manager/homes/identity.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/homes/witness.h"
 #include "core/model/naming.h"
 
 /* How long it is a problem if no copy is left to decide on. */
@@ -135,7 +136,7 @@ find_data_away(const struct search *s, const void *object, struct problem *ret)
 	    (n != NULL && n->status.state != NODE_DOWN))
 		return find_data_on_failed_disk(s, o, ret);
 	user = claims_waiting(s->homes, o);
-	if (user == NULL)
+	if (user == NULL || witness_of_volume(s->homes, o) != NULL)
 		return false;
 	ret->since = n != NULL ? n->down_since : 0;
 	ret->cause = arena_printf(

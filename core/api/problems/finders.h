@@ -108,6 +108,10 @@ find_fn find_update_paused, find_update_rolled_back;
 
 /* Returns the hostname of a node, or else its ID. */
 const char *problem_host_name(const struct search *s, const char *node_id);
+#define PROBLEM_FAILED_OVER "data-failed-over"
+/* Returns the time of the event that a user has acknowledged last, or 0. */
+int64_t problem_acknowledged_at(const struct search *s, const char *kind,
+				const struct object *o);
 /* Returns a size for "swarm pool", such as "20G", for twice these bytes. */
 const char *problem_pool_size(const struct search *s, uint64_t bytes);
 /* Returns "web.1", or "web on HOST" for a global service. */

@@ -7,6 +7,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/ca.h"
 #include "core/manager/controllers.h"
+#include "core/manager/homes/witness.h"
 #include "core/manager/node_grace.h"
 #include "core/model/disk_space.h"
 #include "core/model/naming.h"
@@ -290,6 +291,25 @@ blames_joining(const struct search *s, const struct node_object *n,
 	return true;
 }
 
+/* A promotion would lose writes of a primary that works. */
+static bool
+blames_link(const struct search *s, const struct node_object *n,
+	    struct problem *ret)
+{
+	const struct node_object *witness = witness_of_node(s->homes, n);
+
+	if (witness == NULL)
+		return false;
+	ret->cause = arena_printf(
+		s->a,
+		"it is not responding to the managers, but still syncs its "
+		"standby on %s, so its tasks keep running and do not fail over",
+		node_name(witness));
+	ret->remedy = "allow TCP between it and the managers' port (2377 by "
+		      "default), and run \"swarm doctor\" on that host";
+	return true;
+}
+
 bool
 find_host_down(const struct search *s, const void *object, struct problem *ret)
 {
@@ -300,7 +320,7 @@ find_host_down(const struct search *s, const void *object, struct problem *ret)
 		return false;
 	ret->since = n->down_since;
 	if (blames_release(s, n, ret) || blames_clock(s, n, ret) ||
-	    blames_joining(s, n, ret))
+	    blames_joining(s, n, ret) || blames_link(s, n, ret))
 		return true;
 	tasks = tasks_left_on(s, n);
 	ret->cause = arena_printf(

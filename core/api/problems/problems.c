@@ -46,7 +46,7 @@ static const struct finder finders[] = {
 	{ 20, "on-hold", OBJECT_CLUSTER, find_on_hold },
 	{ 30, "majority-at-risk", OBJECT_CLUSTER, find_majority_at_risk },
 	{ 40, "data-emptied", OBJECT_VOLUME, find_data_emptied },
-	{ 50, "data-failed-over", OBJECT_VOLUME, find_failed_over },
+	{ 50, PROBLEM_FAILED_OVER, OBJECT_VOLUME, find_failed_over },
 	{ 60, "data-missing", OBJECT_VOLUME, find_data_missing },
 	{ 70, "data-damaged", OBJECT_VOLUME, find_data_damaged },
 	{ 80, "data-wrong-copy", OBJECT_VOLUME, find_data_wrong },
@@ -176,6 +176,17 @@ static const char *
 time_key(const struct problem *p, struct arena *a)
 {
 	return arena_printf(a, "%lld", (long long)p->since);
+}
+
+int64_t
+problem_acknowledged_at(const struct search *s, const char *kind,
+			const struct object *o)
+{
+	const char *text = kvs_get(&state_cluster(s->env->state)->acknowledged,
+				   arena_printf(s->a, "%s/%s", kind, o->id));
+	int64_t since;
+
+	return text != NULL && str_to_i64(text, &since) ? since : 0;
 }
 
 static void

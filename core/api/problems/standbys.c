@@ -19,6 +19,7 @@
 #define UNCHECKED_NS (2 * STANDBY_CHECK_NS)
 static const char no_state[] = "has not completed its first sync";
 #define MOVES_NAMED 3
+#define LOSSES_NAMED 6
 #define RECOVERY_NS (600 * NS_PER_S)
 #define FAILED_OVER_NS (24 * 3600 * NS_PER_S)
 
@@ -678,31 +679,90 @@ lost_in(const struct search *s, const struct volume_object *o,
 	return c->lost_ns;
 }
 
+/* Returns the copy with lost writes that has the highest epoch below that one.
+ */
+static const struct volume_copy *
+loser_before(const struct search *s, const struct volume_object *o,
+	     uint64_t epoch)
+{
+	const struct volume_copy *ret = NULL;
+
+	for (const struct volume_copy *c = o->copies.v;
+	     c < o->copies.v + o->copies.count; c++)
+		if (lost_in(s, o, c) != 0 && c->epoch < epoch &&
+		    (ret == NULL || ret->epoch < c->epoch))
+			ret = c;
+	return ret;
+}
+
+static const char *
+remedy_for_losers(const struct search *s, const struct volume_object *o)
+{
+	const char *commands = "";
+	unsigned count = 0;
+
+	for (const struct volume_copy *c = loser_before(s, o, UINT64_MAX);
+	     c != NULL && count < LOSSES_NAMED;
+	     c = loser_before(s, o, c->epoch))
+		commands = arena_printf(
+			s->a,
+			"%s%sswarm volume rm --former %s --on %s --epoch %llu",
+			commands, count++ > 0 ? " && " : "",
+			shell_word_show(s->a, o->name),
+			problem_host_name(s, c->node_id),
+			(unsigned long long)c->epoch);
+	return arena_printf(
+		s->a,
+		count > 1 ? "recover what you need from the previous primary "
+			    "copies, in volumes/~former.* under those hosts' "
+			    "data directories, then delete them: %s"
+			  : "recover what you need from the previous primary "
+			    "copy, in volumes/~former.* under that host's data "
+			    "directory, then delete it: %s",
+		commands);
+}
+
+/* Adds the losses of earlier failovers that no user has acknowledged. */
+static void
+add_earlier_losses(const struct search *s, const struct volume_object *o,
+		   const struct volume_copy *last, struct problem *to)
+{
+	const int64_t known_at =
+		problem_acknowledged_at(s, PROBLEM_FAILED_OVER, &o->head);
+	const char *text = "";
+	unsigned count = 0;
+
+	for (const struct volume_copy *c = loser_before(s, o, last->epoch);
+	     c != NULL && c->left_at > known_at;
+	     c = loser_before(s, o, c->epoch)) {
+		to->lost_ns += lost_in(s, o, c);
+		if (++count < LOSSES_NAMED)
+			text = arena_printf(s->a, "%s%s%s on %s", text,
+					    count > 1 ? ", " : "",
+					    seconds(s, lost_in(s, o, c)),
+					    problem_host_name(s, c->node_id));
+	}
+	if (count > 0)
+		to->cause = arena_printf(
+			s->a, "%s; %u earlier failover%s lost up to %s%s",
+			to->cause, count, count > 1 ? "s" : "", text,
+			count < LOSSES_NAMED ? "" : ", and more");
+}
+
 bool
 find_failed_over(const struct search *s, const void *object,
 		 struct problem *ret)
 {
 	const struct volume_object *o = object;
-	const struct volume_copy *loser = NULL;
+	const struct volume_copy *loser = loser_before(s, o, UINT64_MAX);
 	struct volume_news loss = { 0 };
 
-	for (uint32_t i = 0; i < o->copies.count; i++)
-		if (lost_in(s, o, &o->copies.v[i]) != 0 &&
-		    (loser == NULL || loser->epoch < o->copies.v[i].epoch))
-			loser = &o->copies.v[i];
 	if (loser != NULL) {
 		ret->node_id = loser->node_id;
 		loss.at = loser->left_at;
 		loss.from = problem_host_name(s, loser->node_id);
 		loss.lost_ns = lost_in(s, o, loser);
-		ret->remedy = arena_printf(
-			s->a,
-			"recover what you need from the previous primary copy, "
-			"in volumes/~former.* under that host's data "
-			"directory, then delete it: swarm volume rm --former "
-			"%s --on %s --epoch %llu",
-			shell_word_show(s->a, o->name), loss.from,
-			(unsigned long long)loser->epoch);
+		ret->remedy = remedy_for_losers(s, o);
 	} else if (o->loss != NULL &&
 		   o->loss->at + FAILED_OVER_NS > s->env->now.wall_ns) {
 		loss = *o->loss;
@@ -724,6 +784,8 @@ find_failed_over(const struct search *s, const void *object,
 			? series_newer_text(s->homes, o, o->loss->as_of,
 					    loser->epoch, s->a)
 			: "");
+	if (loser != NULL)
+		add_earlier_losses(s, o, loser, ret);
 	return true;
 }
 

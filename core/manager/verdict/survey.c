@@ -8,6 +8,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/witness.h"
 #include "core/manager/system/system.h"
 #include "core/model/evidence.h"
 #include "core/model/naming.h"
@@ -137,6 +138,18 @@ add_task(const struct survey *v, const struct task *t, uint64_t port,
 	}
 }
 
+static bool
+has_witness(const struct survey *v, const struct node_object *n)
+{
+	struct homes_view homes;
+	bool ret;
+
+	homes_view_init(&homes, v->state, v->m, v->now);
+	ret = witness_of_node(&homes, n) != NULL;
+	homes_view_end(&homes, NULL);
+	return ret;
+}
+
 bool
 survey_may_answer(const struct survey *v, const struct task *t)
 {
@@ -144,7 +157,8 @@ survey_may_answer(const struct survey *v, const struct task *t)
 		state_get(v->state, OBJECT_NODE, str_or(t->node_id, ""));
 
 	return !state_task_is_lost(v->state, t) ||
-	       (n != NULL && survey_address(v, n, "").is_open);
+	       (n != NULL &&
+		(survey_address(v, n, "").is_open || has_witness(v, n)));
 }
 
 struct reach

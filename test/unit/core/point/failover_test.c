@@ -1,5 +1,5 @@
-/* failover_test.c - where standbys are placed, when they are armed, and how
- * soon the task starts after a failover. */
+/* failover_test.c - where standbys are placed, when they are armed, how soon
+ * the task starts after a failover, and what the cluster says about it. */
 #include "core/protocol/volume/protection.h"
 #include "test/unit/core/point/shop.h"
 
@@ -162,4 +162,181 @@ T(the_new_task_does_not_wait_for_a_host_whose_disk_hangs)
 	EQ(shop_volume(&s, "rows")->news.turn, VOLUME_FAILED_OVER);
 	OK(runs_on(&s, old)); /* as far as the leader knows */
 	OK(runs_on(&s, new));
+}
+
+T(a_volume_waits_for_a_host_that_rejoins_with_an_unreadable_disk)
+{
+	owned(shop_close) struct shop s;
+	struct node_object *n = ct_node_new("node4");
+	const char *old;
+
+	open_blog(&s);
+	shop_do(&s, "DELETE /services/blog_db", NULL);
+	old = home_of(&s)->id;
+	n->description.hostname = arena_strdup(object_arena(n), old);
+	ct_node_put(&s.c, n);
+	controllers_volumes(s.c.controllers, "node4",
+			    &(struct volume_report){
+				    .cut = true, .disk_fault = "it fails" });
+	ct_delete(&s.c, OBJECT_NODE, old);
+	ct_wait_ms(&s.c, 1000);
+	EQ_STR(shop_volume(&s, "rows")->node_id, old);
+	controllers_volumes(s.c.controllers, "node4",
+			    &(struct volume_report){ 0 });
+	ct_wait_ms(&s.c, 60000);
+	state_each (struct volume_object, o, s.c.state, OBJECT_VOLUME)
+		OK(!str_eq(o->name, "rows") || !str_eq(o->node_id, old));
+}
+
+/* ---- what the cluster says ----------------------------------------------- */
+
+#define HAS(text, part)                                                        \
+	EQ_STR(strstr(text, part) != NULL ? (part) : (text), part)
+
+/* These hosts enforce no guards, so the next round would disarm it again. */
+static void
+set_armed(struct shop *s)
+{
+	struct volume_object *o = object_clone(shop_volume(s, "rows"));
+
+	o->standbys.v[0].armed = true;
+	ct_put(&s->c, o, TX_ANY);
+}
+
+/* Returns the standby's status, which stays until the next call. */
+static struct standby_status *
+arm(struct shop *s)
+{
+	const struct volume_object *o = shop_volume(s, "rows");
+	struct shop_host *h = shop_host(s, standby_of(s)->node_id);
+
+	for (int i = 0; i < HOSTS; i++)
+		s->hosts[i].standbys.count = 0;
+	*array_push(&h->standbys, &s->arena) =
+		(struct standby_status){ .id = arena_strdup(&s->arena,
+							    o->head.id) };
+	set_armed(s);
+	return h->standbys.v;
+}
+
+static const struct problem *
+problem_of(struct shop *s, const char *kind, const char *name)
+{
+	const struct control_env env = shop_env((struct node *)s);
+	const struct problems all = problems_find(&env, &s->arena);
+
+	for (size_t i = 0; i < all.count; i++)
+		if (str_eq(all.v[i].kind, kind) && str_eq(all.v[i].name, name))
+			return &all.v[i];
+	return NULL;
+}
+
+static void
+bring_back(struct shop *s, struct shop_host *h)
+{
+	struct node_object *n = ct_node(&s->c, h->id);
+
+	n->status.state = NODE_READY;
+	h->is_down = false;
+	ct_node_put(&s->c, n);
+}
+
+/* Returns the previous primary node, which is back. */
+static struct shop_host *
+fail_over(struct shop *s)
+{
+	struct shop_host *old = home_of(s);
+
+	arm(s)->lapsed = true;
+	shop_lose(s, old->id);
+	shop_run(s);
+	OK(home_of(s) != old);
+	bring_back(s, old);
+	shop_run(s);
+	return old;
+}
+
+T(the_announced_loss_follows_the_lease_and_the_syncs)
+{
+	static const struct {
+		bool has_short_lease;
+		uint64_t early_ms, age_ms;
+		const char *text;
+	} rows[] = {
+		{ true, 1000, 0,
+		  "lose 8s of writes (22s if only its daemon dies)" },
+		{ true, 2500, 0, "lose 11s of writes (25s if" },
+		{ true, 1000, 3000, "lose 18s of writes (32s if" },
+		{ true, 0, 0, "lose 18s of writes (32s if" },
+		{ false, 1000, 0, "lose 22s of writes\"" },
+		{ false, 0, 0, "lose 32s of writes\"" },
+	};
+	owned(shop_close) struct shop s;
+	struct standby_status *status;
+
+	shop_open(&s);
+	s.repeats_syncs = true;
+	shop_do(&s, "POST /stacks/blog/deploy",
+		STACK("blog",
+		      SERVICE("blog", "db", "rows",
+			      FAILS_OVER ",\"" LABEL_STANDBY_EVERY "\":\"10s\"",
+			      "1")));
+	status = arm(&s);
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		T_ROW(rows[i].text);
+		status->has_short_lease = rows[i].has_short_lease;
+		status->early_ms = rows[i].early_ms;
+		shop_disks(&s);
+		ct_wait_ms(&s.c, rows[i].age_ms);
+		set_armed(&s);
+		EQ(shop_ask(&s, "GET /stacks/blog/risks", NULL), 200);
+		HAS(s.answer, rows[i].text);
+	}
+}
+
+T(each_loss_is_named_until_it_is_acknowledged)
+{
+	owned(shop_close) struct shop s;
+	const struct problem *p;
+	const char *first;
+	int64_t one_ns;
+
+	open_blog(&s);
+	first = fail_over(&s)->id;
+	one_ns = shop_problem(&s, "data-failed-over")->lost_ns;
+	(void)fail_over(&s);
+	p = shop_problem(&s, "data-failed-over");
+	HAS(p->cause, "; 1 earlier failover lost up to ");
+	HAS(strstr(p->cause, "earlier"), first);
+	HAS(p->remedy, "--epoch 2 && swarm volume rm --former rows --on ");
+	EQ(p->lost_ns, 2 * one_ns);
+	shop_do(&s, "POST /swarm/problems/acknowledge?name=rows", NULL);
+	(void)fail_over(&s);
+	p = shop_problem(&s, "data-failed-over");
+	OK(strstr(p->cause, "earlier") == NULL);
+	EQ(p->lost_ns, one_ns);
+	HAS(p->remedy, "--epoch 1;");
+}
+
+T(no_promotion_is_offered_while_the_primary_still_syncs)
+{
+	owned(shop_close) struct shop s;
+	struct standby_status *status;
+	struct node_object *n;
+
+	open_blog(&s);
+	status = arm(&s);
+	shop_lose(&s, home_of(&s)->id);
+	n = ct_node(&s.c, home_of(&s)->id);
+	n->status.reason = reason_name(REASON_NODE_SILENT);
+	ct_node_put(&s.c, n);
+	shop_run(&s);
+	OK(problem_of(&s, "data-away", "rows") == NULL);
+	HAS(shop_problem(&s, "host-down")->cause, "its tasks keep running");
+	OK(shop_problem(&s, "host-down")->promotable == NULL);
+	s.holds_syncs = status->lapsed = true;
+	status->loss_ms = 3600 * 1000; /* so that no failover begins */
+	shop_run(&s);
+	OK(problem_of(&s, "data-away", "rows") != NULL);
+	OK(shop_problem(&s, "host-down")->promotable != NULL);
 }
