@@ -381,6 +381,8 @@ sim: $(B)/test/sim/sim
 SEARCH_SECONDS = 300
 sim-new: $(B)/test/sim/sim
 	test/sim/run $< --search $(SEARCH_SECONDS)
+sim-scenes: $(B)/test/sim/sim
+	test/sim/run $< --scenes
 sim-planted: $(B)/test/sim/sim
 	test/sim/run $< --planted
 sim-planted-seeds: $(B)/test/sim/sim
@@ -597,5 +599,5 @@ test-reproducible:
 	all deps deps-test unit build-unit build-host lint lint-c print-uses \
 	clean sim sim-new soak times sim-planted guards fuzz build-fuzz build-vm check test \
 	test-long test-platforms test-apps test-all deps-gate-size test-vm demo bench bench-docs bench-tools idle-code \
-	install package docs sim-coverage sim-transitions sim-planted-seeds
+	install package docs sim-coverage sim-scenes sim-transitions sim-planted-seeds
 -include $(shell find $(B) -name '*.d' 2>/dev/null)

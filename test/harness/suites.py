@@ -119,6 +119,7 @@ PLATFORMS = [
     Stage("unit-tsan", "test/races " + run_units(TSAN), (TSAN_UNITS,)),
     Stage("host-tsan", f"test/races test/host/run {TSAN}/swarm " + " ".join(THREADED),
           (PROGRAM, TSAN_PROGRAM), QUIET, needs=("root",)),
+    Stage("sim-scenes", f"{MAKE} sim-scenes", (), IDLE, GCC, counts="seeds", reads=SIM),
     Stage("sim-coverage", f"{MAKE} sim-coverage", (), IDLE, counts="checks", reads=SIM),
     Stage("guards", "test/guards", (), IDLE, needs=("history",)),
     Guests("vm", "test/vm/run ./swarm", (*HOST, UNITS), reads=VM, variables=LONG),

@@ -9,17 +9,23 @@
  *
  * sim transitions COUNT: simulates COUNT clusters of each family with jobs on
  * data or rollouts, and lists the declared transitions that none has reached.
+ *
+ * sim SCENE FIRST COUNT [trace]: plays a scene of data/scenes.h. For "links",
+ * the numbers are combinations of roles and one-way links, and otherwise seeds.
  */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "core/base/check.h"
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/node/member/member.h"
 #include "test/sim/backup/hooks.h"
+#include "test/sim/data/scenes.h"
 #include "test/sim/models.h"
 
 #define FORMING_S 60
@@ -457,6 +463,120 @@ run_transitions(uint64_t count)
 	return sum.failed != 0;
 }
 
+/* ---- scenes ------------------------------------------------------------- */
+
+static void
+begin_scene(struct world *w, uint64_t seed, int hosts, bool trace)
+{
+	*w = (struct world){ .seed = seed,
+			     .rnd = seed,
+			     .trace = trace,
+			     .us = US_PER_S,
+			     .calm = true,
+			     .features = WITH_DATA | WITH_STANDBYS };
+	w->plan = (struct scenario){ SCENE_MANAGERS,	hosts - SCENE_MANAGERS,
+				     .latency_us = 500, .sync_ms = 5,
+				     .subnet_bits = 24, .after_forming = true };
+	current = w;
+	sim_populate(w);
+	form(w);
+	w->calm = true;
+	(void)user_wait(w, FORMING_S); /* some managers begin with an upgrade */
+}
+
+static void
+count_scene(const struct world *w, const char *scene, uint64_t number,
+	    struct sums *sum)
+{
+	fflush(stdout);
+	if (w->failed)
+		fprintf(stderr, "%s; again: sim %s %llu 1 trace\n", w->reason,
+			scene, (unsigned long long)number);
+	sum->passed += !w->failed;
+	sum->failed += w->failed;
+}
+
+static void
+run_size(uint64_t seed, bool trace, struct sums *sum)
+{
+	struct world w;
+
+	begin_scene(&w, seed, SIZE_HOSTS, trace);
+	if (!w.failed)
+		size_try(&w);
+	wait_for_rest(&w);
+	count_scene(&w, "size", seed, sum);
+	sim_end(&w);
+	current = NULL;
+}
+
+static void
+run_revert(uint64_t seed, bool trace, struct sums *sum)
+{
+	struct world w;
+
+	begin_scene(&w, seed, REVERT_HOSTS, trace);
+	if (!w.failed)
+		revert_try(&w);
+	count_scene(&w, "revert", seed, sum);
+	sim_end(&w);
+	current = NULL;
+}
+
+/* Each pattern gets a copy of the process, so the cluster forms only once. */
+static void
+run_links(uint64_t number, bool trace, struct sums *sum)
+{
+	static struct world w;
+	const uint64_t placement = number / LINKS_PATTERNS % LINKS_PLACEMENTS;
+	int status = 1;
+	pid_t child;
+
+	if (w.hosts == NULL || w.seed != placement) {
+		if (w.hosts != NULL)
+			sim_end(&w);
+		begin_scene(&w, placement, SCENE_MANAGERS + 1, false);
+		if (!w.failed)
+			links_place(&w, (unsigned)placement);
+	}
+	fflush(stdout);
+	child = fork();
+	if (child == 0) {
+		w.trace = trace;
+		if (!w.failed)
+			links_try(&w, (unsigned)(number % LINKS_PATTERNS));
+		count_scene(&w, "links", number, sum);
+		_exit(w.failed);
+	}
+	check(waitpid(child, &status, 0) == child);
+	sum->passed += status == 0;
+	sum->failed += status != 0;
+}
+
+typedef void scene_fn(uint64_t number, bool trace, struct sums *sum);
+
+static scene_fn *
+scene_named(const char *name)
+{
+	if (str_eq(name, "links"))
+		return run_links;
+	if (str_eq(name, "revert"))
+		return run_revert;
+	return str_eq(name, "size") ? run_size : NULL;
+}
+
+static int
+run_scenes(scene_fn *run_one, uint64_t first, uint64_t count, bool trace)
+{
+	struct sums sum = { 0 };
+
+	for (uint64_t i = 0; i < count; i++)
+		run_one(first + i, trace, &sum);
+	printf("%llu passed, %llu failed\n", (unsigned long long)sum.passed,
+	       (unsigned long long)sum.failed);
+	return sum.failed != 0;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -472,11 +592,16 @@ main(int argc, char **argv)
 	if (argc == 3 && strcmp(argv[1], "transitions") == 0 &&
 	    str_to_u64(argv[2], &count))
 		return run_transitions(count);
+	if ((argc == 4 || argc == 5) && scene_named(argv[1]) != NULL &&
+	    str_to_u64(argv[2], &seed) && str_to_u64(argv[3], &count))
+		return run_scenes(scene_named(argv[1]), seed, count, argc == 5);
 	if ((argc > 1 && !str_to_u64(argv[1], &seed)) ||
 	    (argc > 2 && !str_to_u64(argv[2], &count)) || argc > 4) {
-		fprintf(stderr, "usage: sim [SEED [COUNT [trace]]]\n"
-				"       sim planted [BUG SEED [trace]]\n"
-				"       sim transitions COUNT\n");
+		fprintf(stderr,
+			"usage: sim [SEED [COUNT [trace]]]\n"
+			"       sim planted [BUG SEED [trace]]\n"
+			"       sim links|revert|size FIRST COUNT [trace]\n"
+			"       sim transitions COUNT\n");
 		return 2;
 	}
 	return run_seeds(seed, count, argc == 4);

@@ -1,15 +1,18 @@
 /*
  * links.c - links fail in one direction or in both, and stay so. A primary that
  * is still connected to the quorum keeps its volume and serves. Otherwise it
- * serves under its lease, or a standby that is connected takes over.
+ * serves under its lease, or a standby that is connected takes over. Seeds draw
+ * the links in any cluster, and "sim links" tries all of them in one.
  */
 #include "core/base/str.h"
 #include "core/manager/homes/standbys.h"
 #include "core/node/node_impl.h"
-#include "test/sim/data/data.h"
+#include "test/sim/data/scenes.h"
+#include "test/sim/models.h"
 
 #define SETTLE_S 65 /* until a former leader may ask to lead again */
 #define BROKEN_S 70
+#define PATTERN_S 30 /* for a long lease to expire, and a failover */
 
 static int
 count_managers(const struct world *w)
@@ -199,4 +202,82 @@ data_try_links(struct world *w)
 	if (o != NULL && !w->failed)
 		try_volume(w, leader, o);
 	return !w->failed;
+}
+
+/* ---- every combination --------------------------------------------------- */
+
+enum place { LEADER, FOLLOWER, OTHER_FOLLOWER, WORKER };
+
+static struct host *
+host_at(struct world *w, enum place p)
+{
+	return &w->hosts[p == WORKER ? SCENE_MANAGERS
+				     : (admin_leader(w)->index + (int)p) %
+					       SCENE_MANAGERS];
+}
+
+void
+links_place(struct world *w, unsigned placement)
+{
+	static const struct {
+		enum place primary, standby;
+	} rows[LINKS_PLACEMENTS] = {
+		{ LEADER, FOLLOWER }, { LEADER, WORKER },
+		{ FOLLOWER, LEADER }, { FOLLOWER, OTHER_FOLLOWER },
+		{ FOLLOWER, WORKER }, { WORKER, LEADER },
+		{ WORKER, FOLLOWER },
+	};
+	const struct host *leader = admin_leader(w);
+
+	scene_place(host_at(w, rows[placement].primary),
+		    host_at(w, rows[placement].standby));
+	if (!user_wait(w, SETTLE_S) || admin_leader(w) != leader)
+		world_fail(w, "links: another manager leads");
+}
+
+static void
+cut_pattern(struct world *w, unsigned pattern)
+{
+	for (int x = 0; x < w->host_count; x++)
+		for (int y = 0; y < w->host_count; y++) {
+			if (x == y)
+				continue;
+			if (pattern % 2 != 0) {
+				world_trace(w, "links: %s cannot send to %s",
+					    w->hosts[x].name, w->hosts[y].name);
+				net_cut(w, x, y, true);
+			}
+			pattern /= 2;
+		}
+}
+
+/* While a third host still hears the primary, the leader is slow to give up. */
+static void
+await_return(struct world *w, const struct host *standby)
+{
+	for (int s = PATTERN_S;
+	     !w->failed && is_connected(standby) && scene_server(w, 0) == NULL;
+	     s++) {
+		world_run(w, w->us + US_PER_S);
+		if (s == BROKEN_S)
+			world_fail(w, "links: the site does not return");
+	}
+}
+
+void
+links_try(struct world *w, unsigned pattern)
+{
+	const struct host *primary = scene_server(w, 0),
+			  *standby = scene_standby(w);
+	const char *id = data_keep(w, scene_volume(w, 0)->head.id);
+	const uint64_t epoch = scene_volume(w, 0)->epoch;
+
+	world_trace(w, "links: %s leads, %s serves, and %s has the standby",
+		    admin_leader(w)->name, primary->name, standby->name);
+	cut_pattern(w, pattern);
+	world_run(w, w->us + PATTERN_S * US_PER_S);
+	if (!is_connected(primary) && !are_linked(primary, standby))
+		await_return(w, standby);
+	else if (has_failed_over(w, id, epoch) || scene_server(w, 0) != primary)
+		world_fail(w, "links: the primary is not kept");
 }

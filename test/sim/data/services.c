@@ -5,7 +5,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/protection.h"
 #include "test/sim/backup/hooks.h"
-#include "test/sim/data/data.h"
+#include "test/sim/data/scenes.h"
 #include "test/sim/point/point.h"
 #include "core/model/stack/protect.h"
 #include "test/sim/models.h"
@@ -49,7 +49,7 @@ services_find(const char *name)
 	for (size_t i = 0; i < data_service_count; i++)
 		if (str_eq(data_services[i].name, name))
 			return &data_services[i];
-	return shop_find(name) ?: identity_find(name);
+	return shop_find(name) ?: identity_find(name) ?: scene_find(name);
 }
 
 const struct data_service *

@@ -17,6 +17,9 @@
 #define WORK_MAX_S 12
 #define LIMIT_S 300
 #define NETWORK RECORD_STACK "_graph"
+#define SUBNET                                                                 \
+	"172.29.0.0/24" /* the default one of some seeds is too small          \
+			 */
 
 enum edge { EDGE_NONE, EDGE_STARTED, EDGE_HEALTHY, EDGE_COMPLETED };
 static const char *const conditions[] = {
@@ -203,7 +206,8 @@ deploy(struct world *w, uint64_t version)
 				w,
 				"{\"Name\":\"" RECORD_STACK "\",\"Networks\":"
 				"[{\"Name\":\"" NETWORK "\",\"Driver\":"
-				"\"overlay\",\"Labels\":{\"" STACK_LABEL
+				"\"overlay\",\"IPAM\":{\"Config\":[{\"Subnet\":"
+				"\"" SUBNET "\"}]},\"Labels\":{\"" STACK_LABEL
 				"\":\"" RECORD_STACK "\"}}],\"Services\":[%s]}",
 				services) },
 		true);
