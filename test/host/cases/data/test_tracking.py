@@ -290,8 +290,9 @@ def test_databases_are_sound_after_each_power_cut():
             for cut in range(CUTS):
                 for name in "pg", "maria":
                     wait_tracked(c, name)
-                    standby(c, name, armed=True)
                 time.sleep(dice.uniform(2, 5))
+                for name in "pg", "maria":  # with this lease, a stall of 1.7 s disarms it
+                    standby(c, name, armed=True)
                 victim = home(c, "pg")
                 victim.power_off()
                 check_databases(pg, maria)
