@@ -81,10 +81,13 @@ find_fn find_data_wrong, find_data_diverged, find_folder_swapped,
 /* unsaved.c */
 find_fn find_data_unsaved, find_files_not_updated, find_data_deleted,
 	find_data_left_behind, find_data_discarded;
+/* losses.c */
+find_fn find_failed_over;
 /* standbys.c */
 find_fn find_standby_missing, find_standby_old, find_standby_without_image,
 	find_standby_unchecked, find_often_frozen, find_data_damaged,
-	find_no_failover, find_failed_over, find_write_missed;
+	find_no_failover, find_write_missed;
+const char *problem_seconds(const struct search *s, int64_t ns);
 bool standby_proved(const struct search *s, const void *object,
 		    int64_t *ret_at);
 bool standby_blocks_proved(const struct search *s, const void *object,

@@ -122,3 +122,20 @@ looks_apply(struct node *n, struct volume_report *r)
 	}
 	arena_fini(&old.arena);
 }
+
+bool
+looks_update_fact(struct volume_report *r, const struct volume_order *o,
+		  const struct volume_report *found)
+{
+	const struct volume_fact *had =
+		volume_report_copy(r, COPY_STANDBY, o->id, 0);
+	const struct volume_fact *now =
+		volume_report_copy(found, COPY_STANDBY, o->id, 0);
+
+	if (now == NULL || now->as_of <= 0 || had == NULL || !had->complete ||
+	    had->epoch != o->epoch)
+		return false;
+	r->facts.v[had - r->facts.v].as_of = now->as_of;
+	r->facts.v[had - r->facts.v].lineage = now->lineage;
+	return true;
+}

@@ -31,6 +31,10 @@ struct node_looks {
 
 /* Ignores a row that it cannot read. */
 void looks_load(struct node *n, const void *p, size_t len);
+/* Gives the standby of o in r what the look has found on the disk. Returns
+ * false if r or found lacks that standby. */
+bool looks_update_fact(struct volume_report *r, const struct volume_order *o,
+		       const struct volume_report *found);
 /* found has the timestamps on the disk. The look has begun at began_ns. */
 void looks_take(struct node *n, const struct volume_report *found,
 		int64_t began_ns);

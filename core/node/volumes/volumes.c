@@ -342,38 +342,18 @@ edited(struct node *n, const struct volume_fact *f, bool created)
 	n->volumes.outdated = n->volumes.change.job != 0;
 }
 
-/* Gives the standby of o what the look has found on the disk. */
-static bool
-take_found(struct volume_report *r, const struct volume_order *o,
-	   const struct volume_report *found)
-{
-	const struct volume_fact *had =
-		volume_report_copy(r, COPY_STANDBY, o->id, 0);
-	const struct volume_fact *now =
-		volume_report_copy(found, COPY_STANDBY, o->id, 0);
-
-	if (now == NULL || now->as_of <= 0 || had == NULL || !had->complete ||
-	    had->epoch != o->epoch)
-		return false;
-	r->facts.v[had - r->facts.v].as_of = now->as_of;
-	r->facts.v[had - r->facts.v].lineage = now->lineage;
-	return true;
-}
-
 /* A scan that is running may return the lineages from before the look. */
 bool
 volumes_take_look(struct node *n, const struct volume_orders *of,
 		  const struct volume_report *found, int64_t began_ns)
 {
 	struct volume_report r = n->volumes.gate.report;
-	bool is_whole = true;
 
 	r.facts.v = arena_dup(&n->step.arena, r.facts.v,
 			      r.facts.count * sizeof(*r.facts.v));
 	for (uint32_t i = 0; i < of->all.count; i++)
-		is_whole &= take_found(&r, &of->all.v[i], found);
-	if (!is_whole)
-		return false;
+		if (!looks_update_fact(&r, &of->all.v[i], found))
+			return false;
 	looks_take(n, found, began_ns);
 	take_facts(n, r);
 	return n->volumes.change.job == 0;
