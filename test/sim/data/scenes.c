@@ -108,13 +108,13 @@ void
 scene_use_only(struct world *w, const struct host *first,
 	       const struct host *second)
 {
-	for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-		set_availability(w,
-				 state_get(user_tables(w), OBJECT_NODE,
-					   node_id(h->node)),
-				 first == NULL || h == first || h == second
-					 ? "active"
-					 : "pause");
+	for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+		const char *id = node_id(h->node);
+		const bool is_used = first == NULL || h == first || h == second;
+
+		set_availability(w, state_get(user_tables(w), OBJECT_NODE, id),
+				 is_used ? "active" : "pause");
+	}
 	(void)user_wait(w, 2);
 }
 

@@ -680,18 +680,19 @@ T(a_new_leader_keeps_the_turn_of_a_task_that_was_orphaned_before_it_ran)
 {
 	struct cluster_test c;
 	struct task_span all;
-	struct task *next = NULL, *old = NULL;
+	struct task *next, *old;
+	size_t at = 0;
 
 	start(&c, 3, &(struct update_config){ .parallelism = 1 });
 	new_image(&c, "v2");
 	all = ct_tasks(&c, "web");
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->took_turn)
-			next = object_clone(all.v[i]);
-	OK(next != NULL);
-	for (size_t i = 0; i < all.count; i++)
-		if (all.v[i]->slot == next->slot && !all.v[i]->took_turn)
-			old = object_clone(all.v[i]);
+	while (!all.v[at]->took_turn)
+		OK(++at < all.count);
+	next = object_clone(all.v[at]);
+	at = 0;
+	while (all.v[at]->slot != next->slot || all.v[at]->took_turn)
+		OK(++at < all.count);
+	old = object_clone(all.v[at]);
 	old->desired_state = TASK_SHUTDOWN;
 	old->status.state = next->status.state = TASK_ORPHANED;
 	ct_put(&c, old, TX_ANY);

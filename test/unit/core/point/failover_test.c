@@ -227,7 +227,7 @@ problem_of(struct shop *s, const char *kind, const char *name)
 
 	for (size_t i = 0; i < all.count; i++)
 		if (str_eq(all.v[i].kind, kind) && str_eq(all.v[i].name, name))
-			return &all.v[i];
+			return arena_dup(&s->arena, &all.v[i], sizeof(*all.v));
 	return NULL;
 }
 
