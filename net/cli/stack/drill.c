@@ -130,6 +130,28 @@ poll_others(struct wait *wait, struct err *e)
 	return str_empty(text) ? CLI_OK : WAIT_RUNNING;
 }
 
+/* A misspelled name must not wait for another stack's test. */
+static int
+check_stack(struct cli *cli, const char *stack, struct err *e)
+{
+	json_auto_t *all = NULL;
+	const char *filters = NULL;
+	const int r =
+		cli_filters(cli,
+			    stack_filters(cli, &(struct strings){ 0 }, stack),
+			    &filters, e)
+			?: cli_get(cli,
+				   cli_path(cli, "/services",
+					    &(struct params){
+						    .filters = filters }),
+				   &all, e);
+
+	return r < 0 || json_array_size(all) > 0
+		       ? r
+		       : err_set(e, -ENOENT, "nothing found in stack: %s",
+				 stack);
+}
+
 static int
 cmd_backup_drill(struct cli *cli, const struct parsed *p)
 {
@@ -144,7 +166,8 @@ cmd_backup_drill(struct cli *cli, const struct parsed *p)
 	struct err e = { 0 };
 
 	if (stack_name(cli, p, &w.stack, &e) < 0 ||
-	    (waits && wait_until(&others.wait, &e) < 0))
+	    (waits && (check_stack(cli, w.stack, &e) < 0 ||
+		       wait_until(&others.wait, &e) < 0)))
 		return cli_fail_err(cli, &e);
 	filter = arena_printf(&cli->arena, "stack=%s", w.stack);
 	if (cli_filters(cli, &(struct strings){ &filter, 1 }, &filters, &e) <

@@ -92,6 +92,7 @@ def test_the_copy_has_no_way_out_and_goes_after_a_crash():
 def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
     with Cluster(1) as c:
         s = in_its_check(c)
+        check_in("nothing found in stack: shp", s.m.swarm("backup", "drill", "shp", ok=False))
         check("drill" not in s.version(2, key="new"), "the copy is updated")
         check(s.sh("drill-shop_web", "cat /run/secrets/key") == "old", "its secret changed")
         s.m.swarm("exec", "drill-shop_web", "sh", "-c", ": >/tmp/go", ok=None)
