@@ -189,6 +189,17 @@ put_name(struct loader *l, struct image_index *index,
 		now->pulled_at = clock_wall_ns();
 }
 
+static bool
+has_tag(const struct image_index *index, const char *name)
+{
+	for (uint32_t i = 0; i < index->images.count; i++)
+		if (strings_has(&index->images.v[i].tags, name))
+			return true;
+	return false;
+}
+
+/* An image from a backup takes no tag from a later one. Services find it by its
+ * digest. */
 static void
 put_names(struct loader *l, struct image_index *index,
 	  const struct image_plan *it)
@@ -210,7 +221,8 @@ put_names(struct loader *l, struct image_index *index,
 
 		if (name == NULL)
 			continue;
-		put_name(l, index, it, name);
+		if (!l->config->order.restores || !has_tag(index, name))
+			put_name(l, index, it, name);
 		if (it->repo_digest == NULL &&
 		    image_ref_parse(name, &l->a, &ref, &ignored) == 0)
 			strings_add(&record->digests, &l->a,
