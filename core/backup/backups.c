@@ -50,6 +50,10 @@ backups_changed(struct controllers *m, const struct change *c)
 		m->homes.users_changed = true;
 	if (c->type == OBJECT_BACKUP_JOB || c->type == OBJECT_SERIES)
 		m->homes.due = true;
+	/* A job may read from another cluster's target. */
+	if (c->type == OBJECT_BACKUP_JOB ||
+	    (c->type == OBJECT_FILL && has_open_job(m->state)))
+		return true;
 	if (c->type == OBJECT_TASK)
 		return has_open_job(m->state) ||
 		       (backups_target(m->state) != NULL &&

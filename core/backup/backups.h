@@ -60,6 +60,10 @@ struct series_list {
 	const struct backup_series **v;
 	uint32_t count;
 };
+/* pin may be NULL. The result is in a. */
+struct backup_subject series_image_subject(const char *image,
+					   const struct image_pin *pin,
+					   struct arena *a);
 /* Returns NULL if the image of s has no series, as a built-in one. */
 const struct backup_series *series_of_image(struct homes_view *v,
 					    const struct service *s);
@@ -92,6 +96,12 @@ bool series_is_gone(struct homes_view *v, const struct backup_series *s);
 /* Returns whether that restore is left to the user, because several volumes
  * have the same name. */
 bool series_is_left(struct homes_view *v, const struct backup_series *s);
+
+/* ---- usage.c ------------------------------------------------------------- */
+
+/* Returns how a stack uses the volume of s, or else how one last did. */
+struct backup_usage usage_of_series(struct homes_view *v,
+				    const struct backup_series *s);
 
 /* ---- due.c --------------------------------------------------------------- */
 
@@ -134,6 +144,12 @@ void control_hold_end(struct control *c);
 void control_target_inspect(struct control *c);
 void control_target_set(struct control *c);
 void control_target_remove(struct control *c);
+/* Checks the target from which a request reads. If from is NULL, that is the
+ * cluster's own, and *ret is NULL too. The result is in a. */
+struct backup_location;
+int backups_read_source(const struct state *s,
+			const struct backup_location *from, struct arena *a,
+			struct backup_target **ret, struct err *e);
 /* Returns NULL after an error reply if the cluster has no backup target. */
 const struct backup_target *control_backup_target(struct control *c);
 

@@ -26,6 +26,8 @@ struct job_turn {
 void jobs_step(struct controllers *m, struct plan *p);
 struct backup_job *jobs_edit(struct job_turn *t);
 const char *jobs_copy(struct job_turn *t, const char *text);
+/* Returns the target that the job uses, or NULL. */
+const struct backup_target *jobs_target(const struct job_turn *t);
 /* Advances the job to its next phase. */
 void jobs_advance(struct job_turn *t);
 /* The first reason stays. */
@@ -109,6 +111,9 @@ const struct node_object *series_image_node(const struct homes_view *v,
 bool series_job_awaits_image(const struct homes_view *v,
 			     const struct backup_job *j);
 void series_await_image(struct job_turn *t);
+
+/* usage.c */
+void usage_follow(struct homes_view *v, const struct backup_series *s);
 
 /* series.c */
 void series_step(struct plan *p);

@@ -209,7 +209,9 @@ evidence_note(struct job_turn *t, const struct backup_facts *f)
 	note_claim(t, f);
 	jobs_edit(t)->is_partial = f->is_partial;
 	s = series_get(t->v, &t->j->of);
-	if (s != NULL && t->j->verb != BACKUP_SAVE &&
+	/* A job that reads single files skips the catalog. */
+	if (s != NULL && t->j->verb != BACKUP_SAVE && !t->j->options.browses &&
+	    !t->j->options.fetches &&
 	    (s->of.kind != BACKUP_OF_IMAGE || t->j->verifies))
 		note_absence(t, s, f);
 	if (s == NULL || (t->j->verb != BACKUP_SAVE && !f->is_damaged))

@@ -15,8 +15,9 @@
 #define PULL_NS (30 * MINUTE_NS)
 #define POLL_NS NS_PER_S /* for the failure of that pull */
 
-static struct backup_subject
-subject_of(const char *image, const struct image_pin *pin, struct arena *a)
+struct backup_subject
+series_image_subject(const char *image, const struct image_pin *pin,
+		     struct arena *a)
 {
 	return (struct backup_subject){
 		BACKUP_OF_IMAGE,
@@ -31,20 +32,21 @@ subject_of(const char *image, const struct image_pin *pin, struct arena *a)
 static struct backup_subject
 subject_of_reference(const struct reference *r, struct arena *a)
 {
-	return subject_of(r->name, r->need == NEED_SERVICE ? r->pin : NULL, a);
+	return series_image_subject(r->name,
+				    r->need == NEED_SERVICE ? r->pin : NULL, a);
 }
 
 const char *
 series_image(const struct service *s, struct arena *a)
 {
-	return subject_of(spec_image(&s->spec), s->pin, a).name;
+	return series_image_subject(spec_image(&s->spec), s->pin, a).name;
 }
 
 const struct backup_series *
 series_of_image(struct homes_view *v, const struct service *s)
 {
 	const struct backup_subject of =
-		subject_of(spec_image(&s->spec), s->pin, &v->arena);
+		series_image_subject(spec_image(&s->spec), s->pin, &v->arena);
 
 	return series_get(v, &of);
 }
@@ -186,8 +188,8 @@ series_add_images(struct homes_view *v, struct map *used)
 	for (size_t i = 0; i < others.count; i++)
 		if (coverage_has_container(others.v[i]))
 			add_image(v,
-				  subject_of(others.v[i]->spec.container->image,
-					     image_pin_of(others.v[i]),
-					     &v->arena),
+				  series_image_subject(
+					  others.v[i]->spec.container->image,
+					  image_pin_of(others.v[i]), &v->arena),
 				  false, used);
 }

@@ -38,6 +38,12 @@ jobs_copy(struct job_turn *t, const char *text)
 	return arena_strdup(object_arena(jobs_edit(t)), text);
 }
 
+const struct backup_target *
+jobs_target(const struct job_turn *t)
+{
+	return t->j->source ?: backups_target(t->v->state);
+}
+
 static void
 jobs_fail_for(struct job_turn *t, enum reason r, const char *text)
 {
@@ -124,7 +130,7 @@ next_of(const struct backup_job *j)
 		return BACKUP_ENDED;
 	if (j->phase == BACKUP_QUEUED)
 		return BACKUP_RESTIC;
-	if (j->of.kind != BACKUP_OF_VOLUME || j->verb != BACKUP_RESTORE)
+	if (!backup_job_commits(j))
 		return BACKUP_ENDED;
 	return j->phase == BACKUP_RESTIC ? BACKUP_COMMIT : j->phase + 1;
 }
@@ -143,6 +149,8 @@ jobs_advance(struct job_turn *t)
 		repeat_queue(t);
 	else if (j->phase == BACKUP_ENDED)
 		series_note(t);
+	if (j->phase == BACKUP_ENDED)
+		j->source = NULL; /* it has a key and credentials */
 }
 
 /* ---- the start ----------------------------------------------------------- */
@@ -274,7 +282,7 @@ choose_node(struct job_turn *t)
 	if (j->of.kind == BACKUP_OF_IMAGE && j->verb == BACKUP_SAVE)
 		return series_image_node(t->v, j->of.name);
 	/* The previous release would only list the backups. */
-	if (s != NULL && s->failures == 0 &&
+	if (s != NULL && s->failures == 0 && j->source == NULL &&
 	    jobs_node_is_up(t->v, s->node_id) &&
 	    !(j->verifies &&
 	      upgrade_is_older(homes_node(t->v, s->node_id), RELEASE_0_8)) &&
@@ -415,15 +423,27 @@ check_volume(struct job_turn *t)
 			  t->o->hostname);
 }
 
+static bool
+has_lost_fill(const struct job_turn *t)
+{
+	const struct fill *f = state_get(t->v->state, OBJECT_FILL, t->j->run);
+
+	return t->j->delivery != NULL &&
+	       (f == NULL || f->phase != FILL_WAITING);
+}
+
 static void
 check_preconditions(struct job_turn *t)
 {
-	const struct backup_target *target = backups_target(t->v->state);
+	const struct backup_target *target = jobs_target(t);
 	const struct backup_job *j = t->j;
 	const struct backup_series *s = series_get(t->v, &j->of);
 
 	if (target == NULL || (target->read_only && j->verb == BACKUP_SAVE))
 		jobs_fail(t, BACKUP_NO_TARGET);
+	if (has_lost_fill(t))
+		jobs_fail_for(t, REASON_CANCELLED,
+			      "the restore of its stack has ended");
 	if (j->inquires)
 		inquiry_watch(t);
 	if (j->phase != BACKUP_QUEUED &&

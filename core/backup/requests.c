@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/model/text.h"
@@ -21,6 +22,7 @@ struct job_request {
 	struct control *c;
 	struct homes_view v;
 	struct backup_request r;
+	struct backup_target *source; /* NULL: the cluster's own target */
 	const char *run;
 	const char *word; /* "volume data" */
 };
@@ -409,6 +411,25 @@ plan_partners(struct job_request *w, struct backup_job *j, struct err *e)
 	return r;
 }
 
+static bool
+reads_files(const struct backup_options *o)
+{
+	return o->browses || o->fetches;
+}
+
+/* With the run of the latest backup, restic can skip the catalog. */
+static const char *
+latest_run(struct job_request *w, const struct backup_job *j)
+{
+	const struct backup_series *s = series_get(&w->v, &j->of);
+
+	return reads_files(&j->options) && j->source == NULL && s != NULL &&
+			       s->good_at != 0 && str_empty(j->snapshot) &&
+			       j->at == 0
+		       ? s->good_run
+		       : NULL;
+}
+
 static int
 read_back(struct job_request *w, struct err *e)
 {
@@ -417,9 +438,16 @@ read_back(struct job_request *w, struct err *e)
 				.run = w->run,
 				.snapshot = w->r.snapshot,
 				.at = w->r.at,
-				.options = w->r.options };
-	int r = str_empty(w->r.volume) ? 0 : find_subject(w, &j.of, e);
+				.options = w->r.options,
+				.source = w->source };
+	int r = 0;
 
+	if (!str_empty(w->r.repository))
+		j.of = (struct backup_subject){ BACKUP_OF_VOLUME, w->r.volume,
+						.repository = w->r.repository };
+	else if (!str_empty(w->r.volume))
+		r = find_subject(w, &j.of, e);
+	j.made_by = latest_run(w, &j);
 	if (r == 0 && j.verb == BACKUP_RESTORE && j.of.kind == BACKUP_OF_VOLUME)
 		r = plan_restore(w, &j, e) ?: plan_partners(w, &j, e);
 	if (r == 0)
@@ -440,14 +468,40 @@ clean_name(const char **name, struct arena *a, struct err *e)
 	return 0;
 }
 
+/* Only a restore of a whole stack writes another cluster's data. */
+static int
+check_reading(struct job_request *w, struct err *e)
+{
+	const struct backup_request *r = &w->r;
+	const bool needs_volume =
+		!str_empty(r->repository) || reads_files(&r->options);
+
+	if (!needs_volume && r->source == NULL)
+		return 0;
+	if (str_empty(r->volume) ? needs_volume || r->verb == BACKUP_SAVE
+				 : r->verb != BACKUP_LIST)
+		return err_set(e, -EINVAL,
+			       "Source, Repository, Browse and Fetch need the "
+			       "verb list, and the last three need a Volume");
+	if (!str_empty(r->repository) &&
+	    !backup_is_repository_name(r->repository))
+		return err_set(e, -EINVAL, "invalid Repository");
+	if (upgrade_check(w->v.state, RELEASE_0_8, e) < 0)
+		return -EBUSY;
+	return backups_read_source(w->v.state, r->source, w->c->a, &w->source,
+				   e);
+}
+
 static int
 check_options(struct job_request *w, struct err *e)
 {
 	struct backup_options *o = &w->r.options;
 
-	if ((o->salvages || !str_empty(o->path)) && str_empty(w->r.as))
+	if ((o->salvages || (!str_empty(o->path) && !reads_files(o))) &&
+	    str_empty(w->r.as))
 		return err_set(e, -EINVAL, BACKUP_PART_NEEDS_NAME);
-	if (o->repairs && backups_target(w->v.state)->no_prune)
+	if (o->repairs && w->r.source == NULL &&
+	    backups_target(w->v.state)->no_prune)
 		return err_set(e, -EPERM,
 			       "a repair deletes damaged files: first set the "
 			       "target without --no-prune");
@@ -465,6 +519,8 @@ check_options(struct job_request *w, struct err *e)
 static int
 decide(struct job_request *w, struct err *e)
 {
+	int r;
+
 	if (w->r.verb == 0 || w->v.m == NULL)
 		return err_set(e, -EINVAL, "the request has no verb");
 	if (state_count(w->v.state, OBJECT_BACKUP_JOB) >= JOBS_MAX)
@@ -475,6 +531,9 @@ decide(struct job_request *w, struct err *e)
 	if (clean_name(&w->r.volume, w->c->a, e) < 0 ||
 	    clean_name(&w->r.as, w->c->a, e) < 0 || check_options(w, e) < 0)
 		return -EINVAL;
+	r = check_reading(w, e);
+	if (r < 0)
+		return r;
 	w->word = stay_word(str_or(w->r.volume, ""), w->c->a);
 	w->run = arena_strdup(w->c->a,
 			      homes_new_id(&w->v, w->c->env->rand_state));
@@ -489,7 +548,7 @@ control_backup_job_new(struct control *c)
 	int r;
 
 	if (!control_body(c, &backup_request_type, &w.r) ||
-	    control_backup_target(c) == NULL)
+	    (w.r.source == NULL && control_backup_target(c) == NULL))
 		return;
 	control_view(c->env, &w.v);
 	r = decide(&w, &e);
@@ -546,7 +605,7 @@ cancel(struct backup_job *j)
 		j->policy.after = NULL;
 }
 
-/* A job that has ended is removed. */
+/* A job that has ended is removed, and so is one that fetches files. */
 static void
 control_backup_job_cancel(struct control *c)
 {
@@ -565,7 +624,7 @@ control_backup_job_cancel(struct control *c)
 		return;
 	}
 	control_view(c->env, &v);
-	if (j->phase == BACKUP_ENDED)
+	if (j->phase == BACKUP_ENDED || j->options.fetches)
 		homes_delete(&v, j);
 	else
 		cancel(homes_edit(&v, j));

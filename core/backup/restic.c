@@ -1,6 +1,7 @@
 /* restic.c - the system task that runs restic for a job, and its result. */
 #include <string.h>
 
+#include "core/api/impact/impact.h"
 #include "core/backup/backups_impl.h"
 #include "core/base/id.h"
 #include "core/base/mem.h"
@@ -83,14 +84,18 @@ retention(struct job_turn *t, const char *tag)
 static void
 describe_save(struct job_turn *t, struct backup_order *o)
 {
-	const struct backup_target *target = backups_target(t->v->state);
+	const struct backup_target *target = jobs_target(t);
 	const struct backup_series *s = series_get(t->v, &t->j->of);
+	const struct stack_entry *last = NULL;
 
 	if (o->tag == NULL)
 		o->tag = arena_printf(
 			t->a, "since-%lld%s",
 			s != NULL ? (long long)(s->began_at / NS_PER_MS) : 0,
 			t->j->is_by_hand ? "-by-hand" : "");
+	if (s != NULL && !str_empty(s->usage.stack))
+		last = impact_last_entry(t->v->state, s->usage.stack);
+	o->revision = last != NULL ? last->number : 0;
 	o->may_create = series_is_new_to_target(t->v->state, s);
 	if (!target->no_prune)
 		o->forget = retention(t, o->tag);
@@ -113,7 +118,7 @@ static void
 pack_order(struct job_turn *t, const char *credentials, const char *image_error,
 	   struct buf *out)
 {
-	const struct backup_target *target = backups_target(t->v->state);
+	const struct backup_target *target = jobs_target(t);
 	const struct backup_job *j = t->j;
 	char password[DIGEST_LEN + 1], owner_password[DIGEST_LEN + 1];
 	struct backup_order o = {
@@ -143,7 +148,8 @@ pack_order(struct job_turn *t, const char *credentials, const char *image_error,
 		describe_save(t, &o);
 	if (str_starts(str_or(j->as, ""), "/"))
 		o.folder = strrchr(destination(t), '/') + 1;
-	evidence_describe(t, &o);
+	if (j->source == NULL)
+		evidence_describe(t, &o);
 	model_pack(&backup_order_type, &o, out);
 	mem_wipe(password, sizeof(password));
 	mem_wipe(owner_password, sizeof(owner_password));
@@ -186,6 +192,10 @@ mount_to_restore(struct job_turn *t, struct system_task *s)
 	const char *to = destination(t), *last = strrchr(to, '/');
 	struct mount *m;
 
+	if (!backup_job_commits(j))
+		f = (struct volume_fact){ COPY_INCOMING, j->as,
+					  j->delivery->volume_id,
+					  j->delivery->epoch, .move = j->run };
 	if (last != NULL)
 		m = system_mount(
 			s, arena_strndup(t->a, to, (size_t)(last - to) + 1),
@@ -202,7 +212,7 @@ mount_to_restore(struct job_turn *t, struct system_task *s)
 static void
 add_mounts(struct job_turn *t, struct system_task *s)
 {
-	const char *target = backups_target(t->v->state)->repository;
+	const char *target = jobs_target(t)->repository;
 	const struct backup_job *j = t->j;
 	bool saves = j->verb == BACKUP_SAVE;
 
@@ -234,7 +244,8 @@ allow_attributes(struct job_turn *t, const struct node_object *n,
 	struct err ignored;
 
 	*array_add(&wanted.capability_add, t->a) = "CAP_SYS_ADMIN";
-	if (t->j->of.kind == BACKUP_OF_VOLUME && t->j->verb != BACKUP_LIST &&
+	if (t->j->of.kind == BACKUP_OF_VOLUME &&
+	    (t->j->verb != BACKUP_LIST || t->j->options.fetches) &&
 	    policy_check(&(struct task_spec){ .container = &wanted },
 			 &n->description, &ignored) == 0)
 		s->container.capability_add = wanted.capability_add;
@@ -273,7 +284,7 @@ start(struct job_turn *t, const struct buf *order, bool uses_host)
 static void
 begin(struct job_turn *t, const char *image_error)
 {
-	const struct backup_target *target = backups_target(t->v->state);
+	const struct backup_target *target = jobs_target(t);
 	owned(buf_fini) struct buf order = { .secret = true };
 	owned(arena_wipe) struct arena a = { 0 };
 	const char *credentials = restic_credentials(t->v->state, target, &a);
@@ -349,7 +360,7 @@ blame_name(struct job_turn *t, const char *code, const char *err)
 	const char *suffix = arena_printf(t->a, "_%s", t->j->of.name);
 	const struct volumes all = homes_all(t->v);
 
-	if (t->j->of.kind != BACKUP_OF_VOLUME ||
+	if (t->j->of.kind != BACKUP_OF_VOLUME || t->j->source != NULL ||
 	    series_get(t->v, &t->j->of) != NULL ||
 	    failure_reason(code, err) != REASON_NO_REPOSITORY)
 		return err;
@@ -387,7 +398,8 @@ finish(struct job_turn *t, const char *why)
 		j->data_at = 0;
 		j->result = NULL;
 	}
-	evidence_note(t, &facts);
+	if (j->source == NULL)
+		evidence_note(t, &facts);
 	if (j->inquires)
 		inquiry_note(t, &facts);
 	if (j->verb == BACKUP_RESTORE && id_valid(str_or(facts.run, "")))

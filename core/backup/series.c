@@ -347,6 +347,7 @@ maintain(struct homes_view *v, const struct backup_series *s)
 		to->err = to->reason = NULL;
 	}
 	follow_origin(v, s);
+	usage_follow(v, s);
 	save_choice(v, s);
 	follow_volume(v, s);
 }

@@ -65,16 +65,22 @@ static void
 put_series(struct control *c, const char *key, bool pending)
 {
 	const char *comma = "";
+	struct homes_view v;
 
+	control_view(c->env, &v);
 	buf_printf(&c->ret->body, ",\"%s\":[", key);
 	state_each (struct backup_series, s, c->env->state, OBJECT_SERIES) {
+		struct backup_series shown = *s;
+
 		if (is_pending(c->env->state, s) != pending)
 			continue;
+		shown.usage = usage_of_series(&v, s);
 		buf_puts(&c->ret->body, comma);
-		model_json_write(&backup_series_type, s, &c->ret->body);
+		model_json_write(&backup_series_type, &shown, &c->ret->body);
 		comma = ",";
 	}
 	buf_putc(&c->ret->body, ']');
+	homes_view_end(&v, NULL);
 }
 
 void
@@ -188,6 +194,38 @@ check_target(struct control *c, const struct backup_target *t, struct err *e)
 			       t->secret);
 	r = backup_check_repository(str_or(t->repository, ""), e);
 	return r < 0 ? r : backup_credentials_read(text, &a, &ignored, e);
+}
+
+int
+backups_read_source(const struct state *s, const struct backup_location *from,
+		    struct arena *a, struct backup_target **ret, struct err *e)
+{
+	owned(arena_wipe) struct arena scratch = { 0 };
+	struct backup_credentials ignored;
+	uint8_t key[UNLOCK_KEY_BYTES];
+	int r;
+
+	*ret = NULL;
+	if (from == NULL)
+		return backups_target(s) != NULL
+			       ? 0
+			       : err_set(e, -ENOENT,
+					 BACKUP_NO_TARGET
+					 ": run \"" BACKUP_TARGET_REMEDY "\"");
+	r = backup_check_repository(str_or(from->repository, ""), e)
+		    ?: recovery_key_read(str_or(from->key, ""), key, e)
+		       ?: backup_credentials_read(str_or(from->credentials, ""),
+						  &scratch, &ignored, e);
+	mem_wipe(key, sizeof(key));
+	if (r < 0)
+		return -EINVAL;
+	*ret = arena_dup(
+		a,
+		&(struct backup_target){ from->repository,
+					 .credentials = from->credentials,
+					 .read_only = true, .key = from->key },
+		sizeof(**ret));
+	return 0;
 }
 
 /* A restore names the place where the same backups are now. */

@@ -52,7 +52,23 @@ TYPE(backup_options, "BackupOptions",
 	BOOL(accepts, "Accept", 2, OMIT),
 	BOOL(repairs, "Repair", 3, OMIT),
 	BOOL(salvages, "Salvage", 4, OMIT),
-	STRING(path, "Path", 5, OMIT));
+	STRING(path, "Path", 5, OMIT),
+	BOOL(browses, "Browse", 6, OMIT | SINCE(RELEASE_0_8)),
+	BOOL(fetches, "Fetch", 7, OMIT | SINCE(RELEASE_0_8)));
+#undef THIS
+
+#define THIS struct backup_usage
+TYPE(backup_usage, "BackupUsage",
+	STRING(stack, "Stack", 1, OMIT),
+	LIST(mounts, "Mounts", 2, OMIT, snapshot_use),
+	BOOL(is_data, "IsData", 3, OMIT));
+#undef THIS
+
+#define THIS struct backup_delivery
+LOCAL_TYPE(backup_delivery, "BackupDelivery",
+	STRING(volume_id, "VolumeID", 1, 0),
+	U64(epoch, "Epoch", 2, 0),
+	BOOL(is_optional, "Optional", 3, 0));
 #undef THIS
 
 #define THIS struct backup_series
@@ -63,6 +79,7 @@ TYPE(backup_series, "BackupSeries",
 	STRING(unnamed_of, "UnnamedOf", 95, INTERNAL),
 	STRING(unnamed_at, "UnnamedAt", 96, INTERNAL),
 	BOOL(unnamed_by_mount, "UnnamedByMount", 97, INTERNAL),
+	STRUCT(usage, "Usage", 23, OMIT | SINCE(RELEASE_0_8), backup_usage),
 	STRING(node_id, "NodeID", 3, 0),
 	STRING(hostname, "Node", 4, 0),
 	TIME(began_at, "BeganAt", 5, INTERNAL),
@@ -138,9 +155,19 @@ TYPE(backup_job, "BackupJob",
 	BOOL(is_joint, "Joint", 151, OMIT | INTERNAL),
 	BOOL(follows, "Follows", 152, OMIT | INTERNAL),
 	STRING(made_by, "MadeBy", 153, OMIT | INTERNAL),
+	PTR(delivery, "Delivery", 24, INTERNAL | SINCE(RELEASE_0_8),
+	    backup_delivery),
+	PTR(source, "Source", 25, INTERNAL | SINCE(RELEASE_0_8), backup_target),
 	BOOL(is_partial, "Partial", 78, OMIT));
 #undef THIS
 /* clang-format on */
+
+bool
+backup_job_commits(const struct backup_job *j)
+{
+	return j->verb == BACKUP_RESTORE && j->of.kind == BACKUP_OF_VOLUME &&
+	       (j->delivery == NULL || str_empty(j->delivery->volume_id));
+}
 
 bool
 backup_jobs_share_group(const struct backup_job *x, const struct backup_job *y)

@@ -9,6 +9,7 @@
 #define CORE_MODEL_BACKUP_JOB_H
 
 #include "core/model/backup_policy.h"
+#include "core/model/point.h"
 
 struct backup_target {
 	const char *repository; /* as restic's --repo */
@@ -46,6 +47,13 @@ struct backup_evidence {
 	bool is_taken;	/* another cluster claims it */
 };
 
+/* How a stack last used a volume. */
+struct backup_usage {
+	const char *stack;
+	struct snapshot_uses mounts;
+	bool is_data; /* a directory that the stack writes to */
+};
+
 /* The backups of one subject. The series is kept after its volume is
  * removed. */
 struct backup_series {
@@ -54,6 +62,7 @@ struct backup_series {
 	struct kvs labels;		     /* the own_labels of its volume */
 	const char *unnamed_of, *unnamed_at; /* likewise */
 	bool unnamed_by_mount;
+	struct backup_usage usage;
 	const char *node_id, *hostname; /* of the last good backup */
 	/* When the volume last started empty. Retention ignores earlier
 	 * backups, so that backups of the empty volume never displace them. */
@@ -100,6 +109,7 @@ enum backup_verb {
  * SAVE of a volume:    QUEUED BEFORE CAPTURE AFTER RESTIC ENDED
  *  without a pause:    QUEUED BEFORE CAPTURE RESTIC AFTER ENDED
  * RESTORE of a volume: QUEUED RESTIC COMMIT ARRIVE ENDED
+ *  for a fill:         QUEUED RESTIC ENDED
  * all others:          QUEUED RESTIC ENDED
  *
  * A failure leads to ENDED; after BEFORE, by way of AFTER.
@@ -122,6 +132,17 @@ struct backup_options {
 	bool repairs;	  /* the repository */
 	bool salvages;	  /* restore whatever is intact */
 	const char *path; /* restore only this */
+	/* LIST: list the directory at path, or keep the files at path in the
+	 * task's container for the client to copy. */
+	bool browses, fetches;
+};
+
+/* The part of a job in a fill (point.h), whose ID is the job's run. */
+struct backup_delivery {
+	/* Of the fill's incoming copy that the job writes; or empty. */
+	const char *volume_id;
+	uint64_t epoch;
+	bool is_optional; /* the fill continues if the job fails */
 };
 
 struct backup_job {
@@ -170,13 +191,19 @@ struct backup_job {
 	bool is_joint, follows;
 	const char
 		*made_by; /* RESTORE: the run of its backup; may be unknown */
+	struct backup_delivery *delivery; /* NULL: it is not for a fill */
+	/* The job only reads, from the target of another cluster. NULL for the
+	 * cluster's own target, and once the job has ended. */
+	struct backup_target *source;
 };
 
 extern const struct type backup_target_type, backup_series_type,
-	backup_job_type, backup_options_type;
+	backup_job_type, backup_options_type, backup_usage_type;
 extern const struct enum_names backup_kind_names, backup_verb_names,
 	backup_phase_names;
 
+/* Returns whether j restores a volume, and then makes the new copy live. */
+bool backup_job_commits(const struct backup_job *j);
 /* Returns whether two jobs have the same run and group. */
 bool backup_jobs_share_group(const struct backup_job *x,
 			     const struct backup_job *y);

@@ -17,12 +17,13 @@ static const struct enum_names fill_purpose_names = { purpose_words,
 
 /* clang-format off */
 #define THIS struct snapshot_use
-LOCAL_TYPE(snapshot_use, "SnapshotUse",
+TYPE(snapshot_use, "SnapshotUse",
 	STRING(service, "Service", 1, 0),
 	U64(slot, "Slot", 2, 0),
 	STRING(target, "Target", 3, 0),
 	BOOL(is_global, "Global", 4, OMIT),
-	STRING(unnamed_of, "UnnamedOf", 5, INTERNAL));
+	STRING(unnamed_of, "UnnamedOf", 5, INTERNAL),
+	STRING(subpath, "Subpath", 6, OMIT));
 #undef THIS
 
 #define THIS struct snapshot
@@ -38,6 +39,8 @@ TYPE(snapshot, "Snapshot",
 	TIME(as_of, "AsOf", 9, OMIT),
 	BOOL(is_damaged, "Damaged", 13, OMIT | INTERNAL),
 	STRING(base_id, "BaseID", 20, OMIT | INTERNAL),
+	STRING(backup_id, "Backup", 21, OMIT | SINCE(RELEASE_0_8)),
+	STRING(backup_run, "BackupRun", 22, OMIT | SINCE(RELEASE_0_8)),
 	U64(size_bytes, "Size", 10, 0),
 	U64(done_bytes, "Done", 11, OMIT),
 	STRING(trouble, "Trouble", 12, OMIT));
@@ -86,6 +89,7 @@ TYPE(fill, "Fill",
 	STRING(err, "Err", 9, OMIT),
 	TIME(ended_at, "EndedAt", 10, OMIT),
 	LIST(items, "Volumes", 11, 0, fill_item),
+	BOOL(is_from_backup, "FromBackup", 16, OMIT | SINCE(RELEASE_0_8)),
 	U64(entry, "Entry", 12, OMIT),
 	STRING(undo, "Undo", 13, OMIT),
 	U64(done_bytes, "Done", 14, 0),

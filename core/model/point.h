@@ -31,6 +31,11 @@ struct snapshot_use {
 	const char *target; /* the path in its container */
 	bool is_global;
 	const char *unnamed_of; /* the key of an anonymous volume's name */
+	const char *subpath;	/* only in a series of backups */
+};
+struct snapshot_uses {
+	struct snapshot_use *v;
+	uint32_t count;
 };
 
 struct snapshot {
@@ -42,11 +47,14 @@ struct snapshot {
 	 * rollback has set the data aside instead: as the former copy of that
 	 * epoch, or as the folder at path. */
 	const char *id, *path;
-	LIST_OF(struct snapshot_use) uses;
+	struct snapshot_uses uses;
 	int64_t as_of;	 /* by its node's clock */
 	bool is_damaged; /* a fill found it damaged */
 	/* While it is taken: the snapshot of a deleted point that it reuses. */
 	const char *base_id;
+	/* If it is in the backup target instead: restic's ID of the backup, and
+	 * the run that made it. */
+	const char *backup_id, *backup_run;
 	/* Computed for the API, never stored: */
 	uint64_t size_bytes, done_bytes;
 	const char *trouble; /* why it cannot be used now */
@@ -96,7 +104,7 @@ struct point {
  * Until the commit, a failure leads to CLEANING, and changes nothing.
  */
 enum fill_phase {
-	FILL_WAITING = 1, /* for its point */
+	FILL_WAITING = 1, /* for its point, or for restic */
 	FILL_COPYING,
 	FILL_STOPPING,
 	FILL_COMMITTING,
@@ -127,6 +135,9 @@ struct fill {
 	const char *waits, *err;
 	int64_t ended_at;
 	LIST_OF(struct fill_item) items;
+	/* Its data comes from the backup target, by the jobs whose run is the
+	 * fill's ID. Its point then has only the stack's state. */
+	bool is_from_backup;
 	/* After the commit of a return: */
 	uint64_t entry;
 	const char *undo; /* the name of the point that undoes it */
@@ -134,7 +145,8 @@ struct fill {
 	uint64_t done_bytes, total_bytes;
 };
 
-extern const struct type point_type, snapshot_type, fill_type, fill_item_type;
+extern const struct type point_type, snapshot_type, snapshot_use_type,
+	fill_type, fill_item_type;
 extern const struct enum_names point_origin_names, point_phase_names,
 	fill_phase_names;
 

@@ -98,7 +98,7 @@ add_use(struct homes_view *v, struct snapshot *to, const struct service *s,
 	*array_push(&to->uses, &v->arena) = (struct snapshot_use){
 		s->spec.name, slot, target_of(s, src, &v->arena),
 		mode_is_per_node(mode_of(&s->spec)),
-		src->unnamed != NULL ? unnamed_key_of(s) : NULL
+		.unnamed_of = src->unnamed != NULL ? unnamed_key_of(s) : NULL
 	};
 }
 
@@ -173,9 +173,22 @@ is_within(const char *path, const char *folder)
 	       strlen(path) > strlen(folder);
 }
 
+bool
+data_share_use(const struct snapshot *x, const struct snapshot *y)
+{
+	for (uint32_t i = 0; i < x->uses.count; i++)
+		for (uint32_t k = 0; k < y->uses.count; k++)
+			if (str_eq(x->uses.v[i].service,
+				   y->uses.v[k].service) &&
+			    x->uses.v[i].slot == y->uses.v[k].slot &&
+			    !x->uses.v[i].is_global)
+				return true;
+	return false;
+}
+
 /* A folder within another one is a part of that one's snapshot. */
-static struct snapshots
-outermost(struct homes_view *v, struct snapshots all)
+struct snapshots
+data_outermost(struct homes_view *v, struct snapshots all)
 {
 	struct snapshots ret = { 0 };
 
@@ -277,7 +290,7 @@ data_of_stack(struct homes_view *v, const char *stack)
 		else if (!strings_has(&ret.uncovered, o->name))
 			*array_push(&ret.uncovered, &v->arena) = o->name;
 	}
-	ret.snapshots = outermost(v, ret.snapshots);
+	ret.snapshots = data_outermost(v, ret.snapshots);
 	tags_each (struct service, s, v->state, SERVICES_OF_STACK, stack)
 		if (homes_user(v, s->spec.name) != NULL)
 			add_uncovered_folders(v, homes_user(v, s->spec.name),

@@ -12,7 +12,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
-#include "core/point/points.h"
+#include "core/point/stored.h"
 #include "core/model/compose_names.h"
 
 #define KEPT_NS (600 * NS_PER_S) /* after its end, for a client that waits */
@@ -188,6 +188,8 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 		return "its restore point was deleted";
 	if (p->phase == POINT_FAILED)
 		return p->err;
+	if (f->is_from_backup && stored_obstacle(v, f) != NULL)
+		return stored_obstacle(v, f);
 	if (f->purpose == FILL_PREVIEW &&
 	    !controllers_has_stack(v->state, f->stack))
 		return "the preview was removed";
@@ -280,6 +282,22 @@ keep_synced(const struct homes_view *v, struct volume_object *o)
 	}
 }
 
+/* The backup may be older than the volume's last one. */
+static void
+note_backup(struct homes_view *v, struct volume_object *o,
+	    const struct snapshot *from)
+{
+	const struct backup_series *s = NULL;
+
+	state_each (struct backup_series, x, v->state, OBJECT_SERIES)
+		if (str_eq(x->of.volume_id,
+			   str_or(from->volume_id, o->head.id)))
+			s = x;
+	homes_restore_labels(v, o, s);
+	series_note_choice(v, o,
+			   s != NULL && !str_eq(s->good_run, from->backup_run));
+}
+
 static void
 switch_item(struct homes_view *v, const struct fill *f,
 	    const struct fill_item *item)
@@ -291,7 +309,10 @@ switch_item(struct homes_view *v, const struct fill *f,
 	if (f->purpose == FILL_RETURN && p != NULL) {
 		o->back_epoch = o->epoch;
 		o->back_index = p->head.made;
-		series_note_return(v, o, item->from.epoch);
+		if (f->is_from_backup)
+			note_backup(v, o, &item->from);
+		else
+			series_note_return(v, o, item->from.epoch);
 		keep_synced(v, o);
 	}
 	if (f->purpose == FILL_CARRY)
@@ -432,7 +453,8 @@ await_point(struct plan *p, const struct fill *f)
 		state_get(p->m->state, OBJECT_POINT, f->point_id);
 	struct fill *to;
 
-	if (from->phase != POINT_READY)
+	if (from->phase != POINT_READY ||
+	    (f->is_from_backup && !stored_has_arrived(p, f)))
 		return;
 	enter_phase(&p->homes, f, FILL_COPYING);
 	to = homes_edit(&p->homes, f);
@@ -624,9 +646,12 @@ uses_up(const struct homes_view *v, const struct fill *f,
 
 	for (uint32_t i = 0; i < f->items.count; i++)
 		readers += str_eq(f->items.v[i].from.id, item->from.id);
-	return p != NULL && p->origin == POINT_FOR_COPY && readers == 1;
+	return p != NULL && p->origin == POINT_FOR_COPY && readers == 1 &&
+	       !f->is_from_backup;
 }
 
+/* restic has already filled a volume's copy, so the node only confirms that it
+ * is complete. */
 static struct copy_name
 name_of_snapshot(const struct snapshot *s)
 {
@@ -634,6 +659,9 @@ name_of_snapshot(const struct snapshot *s)
 				    : str_empty(s->path) ? COPY_FORMER
 							 : 0;
 
+	if (!str_empty(s->backup_id))
+		return (struct copy_name){ str_empty(s->id) ? 0 : COPY_INCOMING,
+					   .id = s->id, .epoch = 1 };
 	return (struct copy_name){ role, .id = str_or(s->id, s->volume_id),
 				   .epoch = s->epoch };
 }

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/references.h"
+#include "core/model/backup_job.h"
 
 static void
 step(struct controllers *m, struct plan *p)
@@ -22,6 +23,9 @@ changed(struct controllers *m, const struct change *c)
 {
 	if (c->type == OBJECT_POINT || c->type == OBJECT_FILL)
 		m->homes.due = true;
+	if (c->type == OBJECT_BACKUP_JOB)
+		return ((const struct backup_job *)(c->after ?: c->before))
+			       ->delivery != NULL;
 	if (c->type != OBJECT_TASK)
 		return false;
 	state_each (struct fill, f, m->state, OBJECT_FILL)

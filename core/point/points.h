@@ -3,7 +3,7 @@
  * them on request (take.c), on schedule (due.c) or before a deployment
  * (deploy.c), and fills volumes from them (fill.c): for a rollback (commit.c),
  * a clone, a preview (preview.c), or when a project's folder becomes a volume
- * (carry.c).
+ * (carry.c). A rollback can also take its data from backups (stored.h).
  *
  *  1. While a point is taken, no task of another version of its stack starts.
  *  2. A snapshot is deleted only with its point. A point that a user created,
@@ -34,6 +34,10 @@ struct stack_data {
 /* The results are in the view's arena, and point into the tables. */
 struct stack_data data_of_stack(struct homes_view *v, const char *stack);
 struct snapshot data_of_volume(const struct volume_object *o);
+/* Omits the folders that are within another one. */
+struct snapshots data_outermost(struct homes_view *v, struct snapshots all);
+/* Returns whether one slot of a replicated service mounts both. */
+bool data_share_use(const struct snapshot *x, const struct snapshot *y);
 struct stack_settings data_settings(const struct state *s, const char *stack);
 /* Returns the stacks in focus that have a service with this label. If key is
  * NULL, any service matches. */

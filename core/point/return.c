@@ -1,6 +1,6 @@
 /* return.c - the request that rolls a stack back to a restore point, with its
- * data. It checks all that it can, reports what will be lost, and starts a
- * fill. */
+ * data, or to a backup. It checks all that it can, reports what will be lost,
+ * and starts a fill. */
 #include <errno.h>
 #include <string.h>
 
@@ -15,13 +15,15 @@
 #include "core/manager/homes/heritage.h"
 #include "core/manager/homes/stay.h"
 #include "core/model/status.h"
-#include "core/point/points.h"
+#include "core/point/stored.h"
 #include "core/protocol/volume/unnamed.h"
 
 struct planning {
 	struct control *c;
 	struct homes_view v;
 	const struct point *p;
+	const char *name, *kind;   /* of p: "1.2", "restore point" */
+	struct stored *stored;	   /* NULL: p is no backup */
 	const struct point *later; /* that the default passes over, or NULL */
 	struct stack_data now;
 	struct strings spared; /* volumes of other stacks, or not chosen */
@@ -106,6 +108,13 @@ try_specs(struct planning *w, struct err *e)
 
 	r.params.dry_run = true;
 	r.params.point = w->p->head.id; /* the plan depends on it */
+	if (w->stored != NULL) {
+		for (uint32_t i = 0; i < w->stored->added.count; i++)
+			tx_put(&reply.tx, object_clone(w->stored->added.v[i]),
+			       TX_ABSENT);
+		r.params.point = w->name;
+		r.params.restored = true;
+	}
 	rollback_to_state(&c, &w->p->state);
 	code = reply.status >= 400
 		       ? err_set(e, reply.status == 403 ? -EACCES : -EEXIST,
@@ -118,19 +127,6 @@ try_specs(struct planning *w, struct err *e)
 
 /* ---- the volumes --------------------------------------------------------- */
 
-static bool
-shares_use(const struct snapshot *x, const struct snapshot *y)
-{
-	for (uint32_t i = 0; i < x->uses.count; i++)
-		for (uint32_t k = 0; k < y->uses.count; k++)
-			if (str_eq(x->uses.v[i].service,
-				   y->uses.v[k].service) &&
-			    x->uses.v[i].slot == y->uses.v[k].slot &&
-			    !x->uses.v[i].is_global)
-				return true;
-	return false;
-}
-
 /* A volume may have been removed since, and made again. */
 static const struct volume_object *
 replaced_by(struct planning *w, const struct snapshot *s)
@@ -141,7 +137,7 @@ replaced_by(struct planning *w, const struct snapshot *s)
 	for (uint32_t i = 0; there == NULL && i < w->now.snapshots.count; i++) {
 		const struct snapshot *is = &w->now.snapshots.v[i];
 
-		if (str_eq(is->name, s->name) && shares_use(is, s))
+		if (str_eq(is->name, s->name) && data_share_use(is, s))
 			return homes_get(&w->v, OBJECT_VOLUME, is->volume_id);
 	}
 	return there != NULL ? there
@@ -170,19 +166,21 @@ key_after_return(struct planning *w, const char *service)
 static int
 check_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 {
-	const char *why = data_trouble(&w->v, s);
+	const char *why = w->stored == NULL ? data_trouble(&w->v, s) : NULL;
 
 	for (uint32_t i = 0; why == NULL && i < s->uses.count; i++)
 		if (!str_empty(s->uses.v[i].unnamed_of) &&
 		    !str_eq(s->uses.v[i].unnamed_of,
 			    key_after_return(w, s->uses.v[i].service)))
-			why = "it is anonymous, and its service has since been "
-			      "removed: get its files with \"swarm volume "
-			      "clone --point\"";
+			why = arena_printf(
+				w->c->a,
+				"it is anonymous, and its service has since "
+				"been removed: get its files with \"swarm %s\"",
+				w->stored != NULL ? "backup restore -o"
+						  : "volume clone --point");
 	return why == NULL ? 0
-			   : err_set(e, -EBUSY,
-				     "restore point %s cannot restore %s: %s",
-				     point_name(w->p, w->c->a),
+			   : err_set(e, -EBUSY, "%s %s cannot restore %s: %s",
+				     w->kind, w->name,
 				     stay_word(s->name, w->c->a), why);
 }
 
@@ -194,7 +192,7 @@ check_namesakes(struct planning *w, const struct snapshot *s,
 	for (uint32_t i = 0; o != NULL && i < w->now.snapshots.count; i++) {
 		const struct snapshot *is = &w->now.snapshots.v[i];
 
-		if (str_eq(is->name, s->name) && shares_use(is, s) &&
+		if (str_eq(is->name, s->name) && data_share_use(is, s) &&
 		    !str_eq(is->volume_id, o->head.id))
 			return err_set(
 				e, -EBUSY,
@@ -283,9 +281,8 @@ check_choice(const struct planning *w, struct err *e)
 
 		if (!strings_has(&all, name))
 			return err_set(e, -ENOENT,
-				       "restore point %s has no volume %.255s; "
-				       "it has: %s",
-				       point_name(w->p, w->c->a), name,
+				       "%s %s has no volume %.255s; it has: %s",
+				       w->kind, w->name, name,
 				       str_or(name_list_text(&names, w->c->a),
 					      "none"));
 	}
@@ -319,11 +316,17 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	time_format(s->as_of / NS_PER_S * NS_PER_S, when);
 	duration_format((w->v.now.wall_ns - s->as_of) / NS_PER_S * NS_PER_S,
 			age);
-	warn(w,
-	     arena_printf(w->c->a,
-			  "The %s on %s will be restored to its state at %s, "
-			  "discarding the last %s of writes.",
-			  stay_word(s->name, w->c->a), s->hostname, when, age));
+	warn(w, arena_printf(
+			w->c->a,
+			"The %s on %s will be restored to its state at %s%s.",
+			stay_word(s->name, w->c->a), s->hostname, when,
+			w->stored != NULL && !source_is_path(s->name) &&
+					(o == NULL || str_empty(o->node_id))
+				? ""
+				: arena_printf(
+					  w->c->a,
+					  ", discarding the last %s of writes",
+					  age)));
 	if (o != NULL)
 		warn_of_protection(w, o);
 	return 0;
@@ -346,9 +349,9 @@ warn_of_the_rest(struct planning *w)
 	}
 	for (uint32_t i = 0; i < rest.count; i++)
 		warn(w, arena_printf(w->c->a,
-				     "The restore point has no copy of %s, so "
-				     "it will not be restored.",
-				     rest.v[i]));
+				     "The %s has no copy of %s, so it will not "
+				     "be restored.",
+				     w->kind, rest.v[i]));
 	if (w->later != NULL)
 		warn(w,
 		     arena_printf(
@@ -356,8 +359,13 @@ warn_of_the_rest(struct planning *w)
 			     "A later restore point would lose less data, but "
 			     "was created after a failed deployment: --to %s",
 			     point_name(w->later, w->c->a)));
-	warn(w, "All tasks of the stack will restart. Its current state is "
-		"saved as a new restore point.");
+	for (uint32_t i = 0; w->stored != NULL && i < w->stored->warnings.count;
+	     i++)
+		warn(w, w->stored->warnings.v[i]);
+	if (w->stored == NULL || controllers_has_stack(w->v.state, w->p->stack))
+		warn(w, "All tasks of the stack will restart. Its current "
+			"state is "
+			"saved as a new restore point.");
 }
 
 static bool
@@ -390,10 +398,24 @@ check_places(struct planning *w, struct err *e)
 		if (!has_place)
 			return err_set(e, -EBUSY,
 				       "no ready and active node can run %s as "
-				       "it was at restore point %s: activate a "
+				       "it was at %s %s: activate a "
 				       "node that satisfies its constraints",
-				       spec->name, point_name(w->p, w->c->a));
+				       spec->name, w->kind, w->name);
 	}
+	return 0;
+}
+
+static int
+find_source(struct planning *w, struct err *e)
+{
+	const int r = w->stored != NULL ? stored_begin(w->stored, &w->p, e)
+					: choose_point(w, e);
+
+	if (r < 0)
+		return r;
+	w->kind = w->stored != NULL ? "backup" : "restore point";
+	w->name = w->stored != NULL ? w->stored->backup.name
+				    : point_name(w->p, w->c->a);
 	return 0;
 }
 
@@ -406,7 +428,7 @@ plan_return(struct planning *w, struct err *e)
 			   JOB_ROLLBACK, e);
 
 	if (r == 0)
-		r = choose_point(w, e) ?: check_choice(w, e);
+		r = find_source(w, e) ?: check_choice(w, e);
 	if (r == 0)
 		r = try_specs(w, e) ?: check_places(w, e);
 	if (r < 0)
@@ -421,15 +443,21 @@ plan_return(struct planning *w, struct err *e)
 			.author = history_author(c),
 			.message = str_or(
 				c->r->params.message,
-				arena_printf(c->a, "back to %s, with data",
-					     point_name(w->p, c->a))) });
+				arena_printf(c->a, "back to %s%s, with data",
+					     w->stored != NULL ? "backup " : "",
+					     w->name)) });
 	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
 		r = add_snapshot(w, &w->p->snapshots.v[i], e);
 	why = r == 0 ? fill_obstacle(&w->v, w->f) : NULL;
 	if (why != NULL)
 		return err_set(e, -EBUSY, "%s", why);
+	if (r < 0)
+		return r;
+	if (w->stored != NULL)
+		stored_start(w->stored, w->f);
 	warn_of_the_rest(w);
-	return r ?: data_check_copies(&w->v, &w->copied, e);
+	return (w->stored != NULL ? stored_check_room
+				  : data_check_copies)(&w->v, &w->copied, e);
 }
 
 void
@@ -438,15 +466,20 @@ return_request(struct control *c)
 	const bool dry_run = c->r->params.dry_run;
 	owned(buf_fini) struct buf text = { 0 };
 	struct planning w = { .c = c };
+	struct stored stored = { c, .v = &w.v };
 	struct err e;
 	int r;
 
 	if (!stack_check_message(c))
 		return;
 	control_view(c->env, &w.v);
+	w.stored =
+		str_eq(c->r->params.to, STACK_BACKUP_TO) && c->r->body_len > 0
+			? &stored
+			: NULL;
 	r = plan_return(&w, &e);
 	if (r == 0) {
-		w.answer.point = point_name(w.p, c->a);
+		w.answer.point = w.name;
 		w.answer.fill = dry_run ? NULL : w.f->head.id;
 		w.answer.plan = dry_run ? w.answer.plan : NULL;
 	}

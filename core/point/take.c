@@ -391,6 +391,19 @@ has_left_nothing(const struct homes_view *v, const struct point *p)
 	return true;
 }
 
+/* A restored cluster has the points of its backup, but not their fills. */
+static bool
+has_lost_fill(const struct state *s, const struct point *p)
+{
+	if (p->origin != POINT_FOR_COPY || p->phase != POINT_READY ||
+	    p->snapshots.count > 0)
+		return false;
+	state_each (struct fill, f, s, OBJECT_FILL)
+		if (str_eq(f->point_id, p->head.id))
+			return false;
+	return true;
+}
+
 static void
 maintain(struct plan *plan, const struct point *p)
 {
@@ -399,6 +412,8 @@ maintain(struct plan *plan, const struct point *p)
 
 	if (p->phase == POINT_TAKING)
 		advance(plan, p);
+	else if (has_lost_fill(v->state, p))
+		take_delete(v, p);
 	else if ((p->phase == POINT_DELETING || p->origin == POINT_FOUND) &&
 		 has_left_nothing(v, p))
 		homes_delete(v, p);

@@ -433,7 +433,7 @@ static const struct op_row rows[] = {
 	[OP_POINT_REMOVE] = { ROUTES("DELETE /points/{id}"),
 		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED) },
 	[OP_STACK_RESTORE] = { ROUTES("POST /stacks/{id}/restore"),
-		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED),
+		ROW(CONTROL, LEADER, SWARM, REQUEST, REFUSED), JSON,
 		STARTS_WORK, REVISES_STACK,
 		PARAMS(REVISION_PARAMS, P(to), P(expect), P(data_of)) },
 	[OP_VOLUME_CLONE] = { ROUTES("POST /swarm/volumes/clone"),

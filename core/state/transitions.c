@@ -202,7 +202,8 @@ workflow_of_fill(const struct fill *f)
 static enum workflow
 workflow_of_job(const struct backup_job *j)
 {
-	if (j->of.kind != BACKUP_OF_VOLUME || j->verb == BACKUP_LIST)
+	if (j->of.kind != BACKUP_OF_VOLUME || j->verb == BACKUP_LIST ||
+	    (j->verb == BACKUP_RESTORE && !backup_job_commits(j)))
 		return WORKFLOW_OTHER_BACKUP_JOB;
 	if (j->verb == BACKUP_RESTORE)
 		return WORKFLOW_RESTORE;

@@ -49,7 +49,7 @@ other_name_find(const char *command, const char *name)
 	"\"swarm compose build\" builds a project's images; \"swarm image "    \
 	"load\" uploads other images."
 #define RESTORES                                                               \
-	"Use \"swarm volume restore\" for data, or \"swarm init --restore\" "  \
+	"Use \"swarm backup restore\" for data, or \"swarm init --restore\" "  \
 	"for a cluster."
 
 static const struct {
@@ -64,7 +64,7 @@ static const struct {
 	{ ",deploy,apply,watch,",
 	  "Use \"swarm compose up -d\", or \"swarm stack deploy\" "
 	  "for Docker Swarm's behavior." },
-	{ ",restore,backup restore,stack restore,", RESTORES },
+	{ ",restore,stack restore,", RESTORES },
 	{ ",stack backup,", "Use \"swarm volume backup VOLUME\", or \"swarm "
 			    "backup create\"." },
 	{ ",scale,stack scale,",

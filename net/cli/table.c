@@ -81,7 +81,7 @@ const struct command unlisted_commands[] = {
 	X(image) X(history) X(load) X(pull) X(tag) X(registry) X(login) \
 	X(system_image) \
 	TOPIC("Protect the cluster") \
-	X(backup) X(backup_list) X(backup_target) X(drill) \
+	X(backup) X(backup_list) X(backup_restore) X(backup_target) X(drill) \
 	X(ca) X(unlock) X(cert) X(user) X(audit) X(ssh_login) \
 	X(dial_stdio) X(unlisted)
 

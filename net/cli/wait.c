@@ -169,3 +169,14 @@ wait_run(struct wait *w, int interrupt_status)
 		fputs(interrupt.text, cli->err);
 	return CLI_FAILED;
 }
+
+void
+wait_block_signals(sigset_t *ret_before)
+{
+	sigset_t ends;
+
+	sigemptyset(&ends);
+	sigaddset(&ends, SIGINT);
+	sigaddset(&ends, SIGTERM);
+	(void)sigprocmask(SIG_BLOCK, &ends, ret_before);
+}

@@ -7,6 +7,7 @@
 #define NET_CLI_WAIT_H
 
 #include <errno.h>
+#include <signal.h>
 
 #include "net/cli/screen.h"
 
@@ -45,5 +46,8 @@ int wait_run(struct wait *w, int interrupt_status);
  * last result of poll(), which is WAIT_RUNNING after the timeout, or -EINTR if
  * a blocked signal is pending. */
 int wait_until(struct wait *w, struct err *e);
+/* Blocks SIGINT and SIGTERM, so that a command can clean up before it ends. The
+ * caller restores the previous mask. */
+void wait_block_signals(sigset_t *ret_before);
 
 #endif

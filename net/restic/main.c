@@ -160,6 +160,9 @@ restic_main(int argc, char **argv)
 		code = restic_save(&r, &e);
 	else if (code == 0 && r.order.verb == BACKUP_RESTORE)
 		code = restic_restore(&r, &e);
+	else if (code == 0 &&
+		 (r.order.options.browses || r.order.options.fetches))
+		code = restic_browse(&r, &e);
 	else if (code == 0 && r.order.verifies)
 		code = restic_verify(&r, &e);
 	else if (code == 0)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/base/id.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "exec/os/clock.h"
@@ -38,6 +39,10 @@ restic_list(struct restic *r, struct err *e)
 		time_format(s->time, when);
 		printf(BACKUP_SAYS_SNAPSHOT "%s %s\n" BACKUP_SAYS_ORIGIN "%s\n",
 		       s->id, when, catalog_origin(&r->catalog, s));
+		printf(BACKUP_SAYS_RUN "%llu %llu %s\n",
+		       (unsigned long long)catalog_writer(s),
+		       (unsigned long long)catalog_revision(s),
+		       id_valid(catalog_run(s)) ? catalog_run(s) : "");
 	}
 	r->facts.lineage = catalog_lineage(&r->catalog);
 	r->data_at = clock_wall_ns();
@@ -153,8 +158,8 @@ restore(struct restic *r, const struct backup_snapshot *s, struct err *e)
 	return code;
 }
 
-static const struct backup_snapshot *
-choose(struct restic *r, struct err *e)
+const struct backup_snapshot *
+restic_choose(struct restic *r, struct err *e)
 {
 	if (read_catalog(r, e) < 0)
 		return NULL;
@@ -169,7 +174,7 @@ choose(struct restic *r, struct err *e)
 int
 restic_verify(struct restic *r, struct err *e)
 {
-	const struct backup_snapshot *s = choose(r, e);
+	const struct backup_snapshot *s = restic_choose(r, e);
 	own_fd int sink = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	const struct restic_call c = {
 		"verifying",
@@ -195,7 +200,7 @@ restic_verify(struct restic *r, struct err *e)
 int
 restic_restore(struct restic *r, struct err *e)
 {
-	const struct backup_snapshot *s = choose(r, e);
+	const struct backup_snapshot *s = restic_choose(r, e);
 
 	return s != NULL ? restore(r, s, e) : -ENOENT;
 }

@@ -59,7 +59,18 @@ int restic_repair_backups(struct restic *r, struct err *e);
 int restic_restore_tree(struct restic *r, const char *id, const char *dir,
 			struct err *e);
 
+/* Runs a "restic restore", without the attributes that this host refuses. */
+int restic_run_restore(struct restic *r, struct restic_call c, struct err *e);
+const char *restic_sparse_flag(const struct restic *r); /* or NULL */
+/* Returns the flag, followed by a pattern that matches only text. */
+const char *restic_literal(const char *flag, const char *text, struct arena *a);
+
+/* browse.c */
+int restic_browse(struct restic *r, struct err *e);
+
 /* save.c, restore.c */
+/* Reads the catalog, and returns the backup that the order means, or NULL. */
+const struct backup_snapshot *restic_choose(struct restic *r, struct err *e);
 int restic_save(struct restic *r, struct err *e);
 int restic_list(struct restic *r, struct err *e);
 int restic_verify(struct restic *r, struct err *e);

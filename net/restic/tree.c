@@ -15,9 +15,8 @@
 #define EXCLUDES_MAX 16
 #define DAMAGED ".damaged"
 
-/* restic takes patterns. */
-static const char *
-literal(const char *flag, const char *text, struct arena *a)
+const char *
+restic_literal(const char *flag, const char *text, struct arena *a)
 {
 	owned(buf_fini) struct buf b = { 0 };
 
@@ -29,23 +28,29 @@ literal(const char *flag, const char *text, struct arena *a)
 	return arena_printf(a, "%s%s", flag, buf_cstr(&b));
 }
 
+const char *
+restic_sparse_flag(const struct restic *r)
+{
+	return r->version >= SPARSE_SINCE ? "--sparse" : NULL;
+}
+
 /* restic verifies nothing after an error. So it runs again, without each
  * attribute that this host refuses. SELinux labels are the host's own. */
-static int
-run_restore(struct restic *r, struct restic_call *c, struct err *e)
+int
+restic_run_restore(struct restic *r, struct restic_call c, struct err *e)
 {
 	const char *name = "security.selinux";
 
 	if (r->version < EXCLUDES_SINCE)
-		return restic_run(r, c, e);
+		return restic_run(r, &c, e);
 	for (;;) {
 		int code;
 
-		*array_push(&c->more, &r->arena) =
-			literal("--exclude-xattr=", name, &r->arena);
-		code = restic_run(r, c, e);
+		*array_push(&c.more, &r->arena) =
+			restic_literal("--exclude-xattr=", name, &r->arena);
+		code = restic_run(r, &c, e);
 		name = r->said.bad_attribute;
-		if (code == 0 || name == NULL || c->more.count >= EXCLUDES_MAX)
+		if (code == 0 || name == NULL || c.more.count >= EXCLUDES_MAX)
 			return code;
 		restic_note(r, "the node refuses the attribute %s", name);
 	}
@@ -123,16 +128,16 @@ restic_restore_tree(struct restic *r, const char *id, const char *dir,
 {
 	const char *data = arena_printf(&r->arena, "%s" BACKUP_DATA, dir);
 	const char *only = str_or(r->order.options.path, NULL);
-	struct restic_call c = {
+	const struct restic_call c = {
 		"restoring",
 		{ "restore", "--json", "--no-lock", "--verify", id, "--target",
-		  dir, r->version >= SPARSE_SINCE ? "--sparse" : NULL,
-		  only != NULL
-			  ? literal("--include=" BACKUP_DATA, only, &r->arena)
-			  : NULL },
+		  dir, restic_sparse_flag(r),
+		  only != NULL ? restic_literal("--include=" BACKUP_DATA, only,
+						&r->arena)
+			       : NULL },
 		.fills = data
 	};
-	int code = run_restore(r, &c, e);
+	int code = restic_run_restore(r, c, e);
 	struct err ignored;
 
 	if (r->failure == RESTIC_DAMAGED)

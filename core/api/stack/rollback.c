@@ -164,7 +164,8 @@ prepare(struct stack_work *w, const struct stack_undo *u,
 	return b;
 }
 
-/* No registry can give an image that was loaded. */
+/* No registry can give an image that was loaded. The plan of a restore from a
+ * backup sets the parameter "restored", since it brings its images back. */
 static bool
 has_image(struct stack_work *w, const struct revision *r)
 {
@@ -173,7 +174,8 @@ has_image(struct stack_work *w, const struct revision *r)
 	const bool is_loaded =
 		r->pin != NULL && !str_empty(r->pin->architecture);
 
-	if (m == NULL || (!is_loaded && !str_starts(image, "sha256:")) ||
+	if (m == NULL || w->c->r->params.restored ||
+	    (!is_loaded && !str_starts(image, "sha256:")) ||
 	    !image_gc_is_nowhere(m, is_loaded ? r->pin->digest : image))
 		return true;
 	stack_problem(
@@ -301,6 +303,11 @@ stack_return(struct control *c, const struct stack_undo *u,
 	stack_begin(&w, c, &want);
 	w.plan = plan;
 	w.warnings = warnings;
+	for (size_t i = 0; i < c->ret->tx.count; i++)
+		if (c->ret->tx.ops[i].type == OBJECT_CONTENT &&
+		    c->ret->tx.ops[i].object != NULL)
+			stack_foresee(&w,
+				      object_clone(c->ret->tx.ops[i].object));
 	remove_new(&w, OBJECT_SERVICE, &u->new_services);
 	remove_new(&w, OBJECT_NETWORK, &u->new_networks);
 	restore_networks(&w, u);

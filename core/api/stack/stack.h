@@ -13,7 +13,7 @@ const char *stack_of(const struct object *o);
 /* Returns false after a reply if the parameter "message" is too long. */
 bool stack_check_message(struct control *c);
 /* rollback.c: processes c as a request to apply these undo notes. The answer
- * has these warnings. */
+ * has these warnings. The notes may refer to contents in c's transaction. */
 void stack_return(struct control *c, const struct stack_undo *u,
 		  struct strings warnings);
 

@@ -14,7 +14,7 @@
 #define TAG_CLUSTER "cluster="
 #define TAG_COPY "copy="
 #define TAG_LINEAGE "lineage="
-#define TAG_RUN "run="
+#define TAG_REVISION "revision="
 #define TAG_REPAIRED "repaired" /* by restic */
 /* Of claims: */
 #define TAG_FORMER "former="
@@ -56,7 +56,7 @@ catalog_number(const struct backup_snapshot *s)
 const char *
 catalog_run(const struct backup_snapshot *s)
 {
-	return text_of(s, TAG_RUN);
+	return text_of(s, CATALOG_TAG_RUN);
 }
 
 bool
@@ -65,8 +65,14 @@ catalog_is_partial(const struct backup_snapshot *s)
 	return strings_has(&s->tags, TAG_REPAIRED);
 }
 
-static uint64_t
-writer_of(const struct backup_snapshot *s)
+uint64_t
+catalog_revision(const struct backup_snapshot *s)
+{
+	return value_of(s, TAG_REVISION);
+}
+
+uint64_t
+catalog_writer(const struct backup_snapshot *s)
 {
 	return value_of(s, TAG_CLUSTER);
 }
@@ -110,7 +116,7 @@ static const struct backup_snapshot *
 claim_of(const struct catalog *c, uint64_t cluster)
 {
 	for (uint32_t i = 0; i < c->claims.count; i++)
-		if (writer_of(&c->claims.v[i]) == cluster)
+		if (catalog_writer(&c->claims.v[i]) == cluster)
 			return &c->claims.v[i];
 	return NULL;
 }
@@ -166,7 +172,7 @@ right_of(const struct catalog *c)
 {
 	const struct backup_order *o = c->order;
 	const struct backup_snapshot *last = last_of(&c->claims);
-	const uint64_t writer = writer_of(last);
+	const uint64_t writer = catalog_writer(last);
 
 	if (o->cluster == 0)
 		return CATALOG_OWNED;
@@ -225,8 +231,8 @@ catalog_claim_tags(const struct catalog *c, struct arena *a)
 bool
 catalog_is_own(const struct catalog *c, const struct backup_snapshot *s)
 {
-	return writer_of(s) == 0 ? c->order->former == 0
-				 : writer_of(s) == c->order->cluster;
+	return catalog_writer(s) == 0 ? c->order->former == 0
+				      : catalog_writer(s) == c->order->cluster;
 }
 
 /* The tables of a restored cluster may be too old to know that. */
@@ -285,7 +291,11 @@ catalog_backup_tags(const struct catalog *c, struct arena *a)
 		tags = arena_printf(a, "%s,%s", tags,
 				    tags_of(o, catalog_next_number(c), a));
 	if (!str_empty(o->run))
-		tags = arena_printf(a, "%s," TAG_RUN "%s", tags, o->run);
+		tags = arena_printf(a, "%s," CATALOG_TAG_RUN "%s", tags,
+				    o->run);
+	if (o->revision != 0)
+		tags = arena_printf(a, "%s," TAG_REVISION "%llu", tags,
+				    (unsigned long long)o->revision);
 	if (!str_empty(o->lineage))
 		tags = arena_printf(a, "%s," TAG_COPY "%s," TAG_LINEAGE "%s",
 				    tags, o->copy, o->lineage);
@@ -313,8 +323,9 @@ latest_for(const struct catalog *c, uint64_t cluster)
 
 	for (uint32_t i = 0; i < c->backups.count; i++) {
 		const struct backup_snapshot *s = &c->backups.v[i];
-		unsigned n =
-			cluster != 0 ? distance(c, writer_of(s), cluster) : 0;
+		unsigned n = cluster != 0
+				     ? distance(c, catalog_writer(s), cluster)
+				     : 0;
 
 		if (n <= least && fits(c->order, s)) {
 			best = s;
@@ -327,8 +338,8 @@ latest_for(const struct catalog *c, uint64_t cluster)
 const struct backup_snapshot *
 catalog_latest(const struct catalog *c)
 {
-	return latest_for(c,
-			  c->order->cluster ?: writer_of(last_of(&c->claims)));
+	return latest_for(c, c->order->cluster
+				     ?: catalog_writer(last_of(&c->claims)));
 }
 
 /* Returns another backup that may as well be the right one, or NULL. */
@@ -337,10 +348,10 @@ rival_of(const struct catalog *c, const struct backup_snapshot *s)
 {
 	const struct backup_order *o = c->order;
 	const struct backup_snapshot *other =
-		latest_for(c, writer_of(holder_of(c)));
+		latest_for(c, catalog_writer(holder_of(c)));
 	/* The user has chosen a side, by the state that was restored. */
 	const bool has_side = c->claims.count > 0 &&
-			      writer_of(last_of(&c->claims)) == o->former;
+			      catalog_writer(last_of(&c->claims)) == o->former;
 
 	if (other == s || o->kind == BACKUP_OF_IMAGE)
 		return NULL;
@@ -447,7 +458,7 @@ catalog_lineage(const struct catalog *c)
 	uint64_t own_epoch, its_epoch;
 
 	if (s == NULL || catalog_is_own(c, s) ||
-	    distance(c, writer_of(s), c->order->cluster) == STRANGER)
+	    distance(c, catalog_writer(s), c->order->cluster) == STRANGER)
 		return NULL;
 	if (own[id_len] != '.' || strncmp(own, its, id_len + 1) != 0 ||
 	    !str_to_u64(own + id_len + 1, &own_epoch) ||
@@ -463,7 +474,7 @@ catalog_origin(const struct catalog *c, const struct backup_snapshot *s)
 {
 	if (catalog_is_own(c, s))
 		return "this";
-	return distance(c, writer_of(s), c->order->cluster) < STRANGER
+	return distance(c, catalog_writer(s), c->order->cluster) < STRANGER
 		       ? "earlier"
 		       : "other";
 }

@@ -16,6 +16,7 @@
 
 #include "core/protocol/backup/order.h"
 
+#define CATALOG_TAG_RUN "run="
 #define CATALOG_TAKE_OVER "swarm backup target take-over"
 
 struct backup_snapshot {
@@ -33,6 +34,10 @@ void catalog_sort(struct backup_snapshots *list); /* the oldest first */
 uint64_t catalog_number(const struct backup_snapshot *s);
 /* Returns the run that created s; "" for a backup of 0.3.0. */
 const char *catalog_run(const struct backup_snapshot *s);
+/* Return the incarnation of the cluster that wrote s, and the revision that its
+ * stack had; 0 if the release that made s did not record it. */
+uint64_t catalog_writer(const struct backup_snapshot *s);
+uint64_t catalog_revision(const struct backup_snapshot *s);
 /* Returns whether a repair has removed some of its data. */
 bool catalog_is_partial(const struct backup_snapshot *s);
 

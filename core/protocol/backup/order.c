@@ -16,6 +16,24 @@
 #define VERSION_MAX 20
 
 /* clang-format off */
+#define THIS struct backup_location
+TYPE(backup_location, "BackupLocation",
+	STRING(repository, "Repository", 1, 0),
+	STRING(credentials, "Credentials", 2, OMIT),
+	STRING(key, "Key", 3, 0));
+#undef THIS
+
+#define THIS struct backup_file
+TYPE(backup_file, "BackupFile",
+	STRING(path, "path", 1, 0),
+	STRING(type, "type", 2, 0),
+	U64(uid, "uid", 3, 0),
+	U64(gid, "gid", 4, 0),
+	U64(size_bytes, "size", 5, 0),
+	U64(mode, "mode", 6, 0),
+	TIME(changed_at, "mtime", 7, 0));
+#undef THIS
+
 #define THIS struct backup_request
 TYPE(backup_request, "BackupRequest",
 	ENUM(verb, "Verb", 1, 0, backup_verb),
@@ -28,6 +46,8 @@ TYPE(backup_request, "BackupRequest",
 	BOOL(together, "Together", 76, OMIT),
 	BOOL(alone, "Alone", 77, OMIT),
 	BOOL(all, "All", 78, OMIT),
+	PTR(source, "Source", 8, OMIT, backup_location),
+	STRING(repository, "Repository", 9, OMIT),
 	STRUCT(options, "Options", 75, OMIT, backup_options));
 #undef THIS
 
@@ -63,6 +83,7 @@ TYPE(backup_order, "BackupOrder",
 	STRING(run, "Run", 29, 0),
 	BOOL(verifies, "Verifies", 30, 0),
 	STRING(image_error, "ImageError", 31, 0),
+	U64(revision, "Revision", 32, 0),
 	BOOL(probes, "Probes", 27, 0));
 #undef THIS
 
@@ -95,6 +116,15 @@ backup_restic_version(const char *line, struct arena *a)
 	len = strspn(line, "0123456789.");
 	return len > 0 ? arena_strndup(a, line, min_u64(len, VERSION_MAX))
 		       : NULL;
+}
+
+bool
+backup_is_repository_name(const char *text)
+{
+	const size_t len = strspn(text, NAME_CHARS ".-");
+
+	return len > 0 && len <= REPOSITORY_MAX && text[len] == '\0' &&
+	       *text != '.';
 }
 
 bool

@@ -8,6 +8,11 @@
 
 #include "core/model/backup_job.h"
 
+/* The target of another cluster, and that cluster's recovery key. */
+struct backup_location {
+	const char *repository, *credentials, *key;
+};
+
 /* POST /backups/jobs */
 struct backup_request {
 	int verb;	    /* enum backup_verb */
@@ -19,6 +24,9 @@ struct backup_request {
 	 * others: */
 	bool together, alone;
 	bool all; /* a repair of the state includes the volumes, too */
+	/* These are for a LIST, and for a RESTORE of the state. */
+	struct backup_location *source; /* NULL: the cluster's own target */
+	const char *repository;		/* of the volume, if it is known */
 };
 #define BACKUP_PART_NEEDS_NAME                                                 \
 	"a partial restore cannot replace a volume: use --as with a new name"
@@ -29,17 +37,21 @@ struct backup_request {
 #define BACKUP_MARKS "/marks" /* of the copy that is being filled */
 #define BACKUP_CACHE "/cache"
 #define BACKUP_DIRECTORY "/target"
-#define BACKUP_HOME "/root" /* in memory */
-#define BACKUP_HOST "/host" /* see image_error */
+#define BACKUP_HOME "/root"	      /* in memory */
+#define BACKUP_HOST "/host"	      /* see image_error */
+#define BACKUP_FETCHED "/tmp/fetched" /* BACKUP_DATA is below it */
 #define BACKUP_HOSTNAME "swarm-backup"
 
 /* The lines of its output begin with one of these. */
 #define BACKUP_SAYS_PROGRESS "progress: "
 #define BACKUP_SAYS_SNAPSHOT "snapshot: " /* ID TIME: of a list */
 #define BACKUP_SAYS_ORIGIN "origin: "	  /* follows it: catalog_origin() */
-#define BACKUP_SAYS_DATA "data: "	  /* base64 */
-#define BACKUP_SAYS_DONE "done: "	  /* TIME TEXT */
-#define BACKUP_SAYS_ERROR "error: "	  /* a piece of the message */
+#define BACKUP_SAYS_RUN "run: "	    /* follows that: CLUSTER REVISION RUN */
+#define BACKUP_SAYS_FILE "file: "   /* a struct backup_file in JSON */
+#define BACKUP_SAYS_READY "ready: " /* the files are in BACKUP_FETCHED */
+#define BACKUP_SAYS_DATA "data: "   /* base64 */
+#define BACKUP_SAYS_DONE "done: "   /* TIME TEXT */
+#define BACKUP_SAYS_ERROR "error: " /* a piece of the message */
 #define BACKUP_SAYS_FACTS "facts: " /* a piece of JSON; before those two */
 
 #define BACKUP_OWNER "owner" /* the repository of claims */
@@ -84,6 +96,15 @@ struct backup_order {
 	/* Why the node cannot get the image with restic. If this is set, the
 	 * task uses the restic of the host, whose root is at BACKUP_HOST. */
 	const char *image_error;
+	uint64_t revision; /* SAVE: the newest of the volume's stack; or 0 */
+};
+
+/* A file in a backup, as "restic ls" describes it. */
+struct backup_file {
+	const char *path, *type; /* "file", "dir", "symlink" and so on */
+	uint64_t uid, gid, size_bytes;
+	uint64_t mode; /* an os.FileMode of Go */
+	int64_t changed_at;
 };
 
 /* The findings of a job, even if it failed. */
@@ -99,7 +120,7 @@ struct backup_facts {
 	const char *reason;   /* the code of its error */
 };
 extern const struct type backup_request_type, backup_order_type,
-	backup_facts_type;
+	backup_facts_type, backup_location_type, backup_file_type;
 
 /* Returns the number in a line of "restic version", or NULL. */
 const char *backup_restic_version(const char *line, struct arena *a);
@@ -118,6 +139,8 @@ int backup_credentials_read(const char *text, struct arena *a,
 
 /* Returns whether text begins with one of restic's back ends, as "s3:". */
 bool backup_is_remote(const char *text);
+/* Returns whether text can name a repository below a target. */
+bool backup_is_repository_name(const char *text);
 int backup_check_repository(const char *text, struct err *e);
 
 #endif

@@ -14,23 +14,31 @@
 #include "net/cli/cluster/backup.h"
 #include "net/cli/cluster/cluster.h"
 #include "net/cli/tree.h"
+#include "net/cli/wait.h"
 
 int
-backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
-	     struct err *e)
+backup_fetch_state(struct cli *cli, const struct backup_request *request,
+		   struct buf *ret, struct err *e)
 {
-	struct backup_request request = { .verb = BACKUP_RESTORE };
-	int r = backup_read_at(cli, p, &request, e);
 	struct strings lines = { 0 };
+	int r = backup_query(cli, request, BACKUP_SAYS_DATA, &lines, e);
 
-	if (r == 0)
-		r = backup_query(cli, &request, BACKUP_SAYS_DATA, &lines, e);
 	for (uint32_t i = 0; r == 0 && i < lines.count; i++)
 		if (!base64_read(lines.v[i], strlen(lines.v[i]), ret))
 			r = err_set(
 				e, -EIO,
 				"the output of restic is damaged: try again");
 	return r;
+}
+
+int
+backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
+	     struct err *e)
+{
+	struct backup_request request = { .verb = BACKUP_RESTORE };
+
+	return backup_read_at(cli, p, &request, e)
+		       ?: backup_fetch_state(cli, &request, ret, e);
 }
 
 int64_t
@@ -117,17 +125,14 @@ backup_fetch_alone(struct cli *cli, const struct parsed *p,
 		   struct err *e)
 {
 	int r = leave_temporary(cli, e), left;
-	sigset_t ends, before;
+	sigset_t before;
 	struct err later;
 
 	if (r == 0)
 		r = enter_temporary(cli, p, e);
 	if (r < 0)
 		return r;
-	sigemptyset(&ends);
-	sigaddset(&ends, SIGINT);
-	sigaddset(&ends, SIGTERM);
-	(void)sigprocmask(SIG_BLOCK, &ends, &before);
+	wait_block_signals(&before);
 	r = fetch_from(cli, p, *t, ret, e);
 	left = leave_temporary(cli, r == 0 ? e : &later);
 	(void)sigprocmask(SIG_SETMASK, &before, NULL);

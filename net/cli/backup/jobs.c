@@ -14,6 +14,7 @@
 
 #define SEE "swarm backup jobs"
 #define LOOK_MS 50
+#define FETCH_LOOK_MS 20
 #define LOOKS_PER_SHOW 10
 #define LOOKS_PER_LINE 200
 
@@ -319,7 +320,7 @@ static int
 start(struct cli *cli, const struct backup_request *r, bool is_detached,
       const char **ret_run, struct err *e)
 {
-	owned(buf_fini) struct buf body = { 0 };
+	owned(buf_fini) struct buf body = { .secret = true };
 
 	model_json_write(&backup_request_type, r, &body);
 	return backup_post(
@@ -342,20 +343,34 @@ backup_do(struct cli *cli, const struct parsed *p,
 }
 
 int
-backup_query(struct cli *cli, const struct backup_request *r,
-	     const char *prefix, struct strings *ret, struct err *e)
+backup_start(struct cli *cli, const struct backup_request *r,
+	     const char **ret_run, struct err *e)
+{
+	return start(cli, r, false, ret_run, e);
+}
+
+/* If that fails, the leader removes the job later. */
+static void
+remove_job(struct cli *cli, const char *id)
 {
 	owned(buf_fini) struct buf answer = { 0 };
-	const char *run = NULL;
 	struct err ignored;
-	int code = start(cli, r, false, &run, e);
+
+	(void)cli_ask(cli, "DELETE",
+		      arena_printf(&cli->arena, "/backups/jobs/%s",
+				   cli_escape(cli, id)),
+		      NULL, &answer, &ignored);
+}
+
+static int
+read_output(struct cli *cli, const char *run, const char *prefix,
+	    struct strings *ret, struct err *e)
+{
 	owned(waiting_fini) struct waiting w =
 		waiting_for(cli, run, cli->out_tty);
-	const json_t *j;
+	int code = wait_until(&w.wait, e);
+	const json_t *j = json_array_get(w.answer, 0);
 
-	if (code == 0)
-		code = wait_until(&w.wait, e);
-	j = json_array_get(w.answer, 0);
 	if (code == 0 && !str_empty(tree_str(j, "Err")))
 		code = err_set(e, -EIO, "%s: %s", backup_word(cli, j),
 			       tree_str(j, "Err"));
@@ -364,13 +379,148 @@ backup_query(struct cli *cli, const struct backup_request *r,
 				  cli_path(cli, task_path(cli, j, "/logs"),
 					   &(struct params){ .out = true }),
 				  prefix, ret, e);
-	if (code == 0) /* or else the leader removes it later */
-		(void)cli_ask(cli, "DELETE",
-			      arena_printf(&cli->arena, "/backups/jobs/%s",
-					   cli_escape(cli, tree_str(j, "ID"))),
-			      NULL, &answer, &ignored);
+	if (code == 0)
+		remove_job(cli, tree_str(j, "ID"));
 	return code;
 }
+
+int
+backup_query(struct cli *cli, const struct backup_request *r,
+	     const char *prefix, struct strings *ret, struct err *e)
+{
+	const char *run = NULL;
+
+	return backup_start(cli, r, &run, e)
+		       ?: read_output(cli, run, prefix, ret, e);
+}
+
+/* ---- lists --------------------------------------------------------------- */
+
+/* Returns the next word of the text, and advances it. */
+static const char *
+next_word(const char **text, struct arena *a)
+{
+	const size_t len = strcspn(*text, " ");
+	const char *word = arena_strndup(a, *text, len);
+
+	*text += len + ((*text)[len] == ' ');
+	return word;
+}
+
+/* A number or time that cannot be read stays unknown. */
+static void
+read_listed(const char *line, struct backup_listing *to, struct arena *a)
+{
+	struct backup_listed *b = to->count > 0 ? &to->v[to->count - 1] : NULL;
+	const char *rest = line;
+
+	(void)next_word(&rest, a);
+	if (str_starts(line, BACKUP_SAYS_SNAPSHOT)) {
+		b = array_push(to, a);
+		*b = (struct backup_listed){ next_word(&rest, a),
+					     .origin = "" };
+		(void)time_parse(rest, &b->time);
+	} else if (b != NULL && str_starts(line, BACKUP_SAYS_ORIGIN)) {
+		b->origin = rest;
+	} else if (b != NULL && str_starts(line, BACKUP_SAYS_RUN)) {
+		(void)str_to_u64(next_word(&rest, a), &b->writer);
+		(void)str_to_u64(next_word(&rest, a), &b->revision);
+		b->run = rest;
+	}
+}
+
+int
+backup_read_listing(struct cli *cli, const char *run,
+		    struct backup_listing *ret, struct err *e)
+{
+	struct strings lines = { 0 };
+	const int r = read_output(cli, run, "", &lines, e);
+
+	for (uint32_t i = 0; r == 0 && i < lines.count; i++)
+		read_listed(lines.v[i], ret, &cli->arena);
+	return r;
+}
+
+/* ---- files --------------------------------------------------------------- */
+
+struct fetching {
+	struct waiting w;
+	struct backup_fetcher *ret;
+};
+
+static bool
+has_fetched(struct cli *cli, const json_t *job)
+{
+	struct strings lines = { 0 };
+	struct err ignored;
+
+	(void)read_lines(cli,
+			 cli_path(cli, task_path(cli, job, "/logs"),
+				  &(struct params){ .out = true, .tail = "1" }),
+			 BACKUP_SAYS_READY, &lines, &ignored); /* it runs */
+	return lines.count > 0;
+}
+
+static int
+poll_fetch(struct wait *wait, struct err *e)
+{
+	struct fetching *f = container_of(wait, struct fetching, w.wait);
+	struct cli *cli = wait->cli;
+	const int r = poll_run(wait, e);
+	const json_t *job = json_array_get(f->w.answer, 0);
+	json_auto_t *task = NULL;
+	const char *id;
+
+	if (job != NULL && f->ret->job_id == NULL)
+		f->ret->job_id = arena_strdup(&wait->kept, tree_str(job, "ID"));
+	if (r == 0)
+		return err_set(
+			e, WAIT_FAILED, "%s",
+			str_or(tree_str(job, "Err"),
+			       "the job has ended too early: try again"));
+	if (r != WAIT_RUNNING || str_empty(tree_str(job, "TaskID")) ||
+	    !has_fetched(cli, job) ||
+	    cli_get(cli, task_path(cli, job, ""), &task, e) < 0)
+		return r;
+	id = tree_str(task, "Status.ContainerStatus.ContainerID");
+	if (str_empty(id))
+		return r;
+	f->ret->container_id = arena_strdup(&wait->kept, id);
+	screen_show(&wait->screen, "", &cli->arena);
+	return CLI_OK;
+}
+
+/* Ctrl-C takes effect after the job was removed. */
+int
+backup_fetcher_start(struct cli *cli, const struct backup_request *r,
+		     struct backup_fetcher *ret, struct err *e)
+{
+	const char *run = NULL;
+	struct fetching f;
+	sigset_t before;
+	int code;
+
+	wait_block_signals(&before);
+	code = backup_start(cli, r, &run, e);
+	f = (struct fetching){ waiting_for(cli, run, cli->out_tty), ret };
+	f.w.wait.poll = poll_fetch;
+	f.w.wait.pause_ms = FETCH_LOOK_MS;
+	code = code ?: wait_until(&f.w.wait, e);
+	waiting_fini(&f.w);
+	if (code < 0)
+		backup_fetcher_end(cli, ret);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return code;
+}
+
+void
+backup_fetcher_end(struct cli *cli, const struct backup_fetcher *f)
+{
+	if (f->job_id != NULL)
+		remove_job(cli, f->job_id);
+}
+
+/* ---- flags --------------------------------------------------------------- */
 
 /* An ID has 8 or 64 digits, which no time in seconds has. */
 int

@@ -30,6 +30,37 @@ int backup_await_recovery(struct cli *cli);
 int backup_query(struct cli *cli, const struct backup_request *r,
 		 const char *prefix, struct strings *ret, struct err *e);
 
+/* Starts a job, and returns its run. */
+int backup_start(struct cli *cli, const struct backup_request *r,
+		 const char **ret_run, struct err *e);
+
+/* One backup in a repository. */
+struct backup_listed {
+	const char *id;
+	int64_t time;
+	const char *origin; /* see catalog_origin() */
+	/* These are empty if its release did not record them. */
+	const char *run;
+	uint64_t writer, revision;
+};
+struct backup_listing {
+	struct backup_listed *v; /* the oldest first */
+	uint32_t count;
+};
+/* Waits for a run with the verb BACKUP_LIST, and reads its output. */
+int backup_read_listing(struct cli *cli, const char *run,
+			struct backup_listing *ret, struct err *e);
+
+/* A job that has fetched files, and keeps them in its container. */
+struct backup_fetcher {
+	const char *job_id, *container_id;
+};
+/* Waits until the files are there. After a success, call backup_fetcher_end().
+ */
+int backup_fetcher_start(struct cli *cli, const struct backup_request *r,
+			 struct backup_fetcher *ret, struct err *e);
+void backup_fetcher_end(struct cli *cli, const struct backup_fetcher *f);
+
 /* "volume data"; of a job or a series in JSON. */
 const char *backup_word(struct cli *cli, const json_t *of);
 /* Returns the job's current activity, or its outcome. */
@@ -67,6 +98,9 @@ int backup_set_target(struct cli *cli, const struct backup_target *t,
 
 /* ---- fetch.c ------------------------------------------------------------- */
 
+/* Gets the sealed state that a request with the verb BACKUP_RESTORE selects. */
+int backup_fetch_state(struct cli *cli, const struct backup_request *request,
+		       struct buf *ret, struct err *e);
 /* Gets the sealed state of --at from the cluster's target. */
 int backup_fetch(struct cli *cli, const struct parsed *p, struct buf *ret,
 		 struct err *e);

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "core/base/str.h"
-#include "core/base/time_text.h"
-#include "net/cli/backup/jobs.h"
+#include "net/cli/backup/times.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
+#include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
 
 /* ---- filters ------------------------------------------------------------- */
@@ -101,30 +101,26 @@ struct subjects {
 	uint32_t count;
 };
 
-/* line is "ID TIME". */
 static void
-add_backup(struct table *t, const struct parsed *p, const char *line,
-	   const char *origin, const struct subject *of)
+add_backup(struct table *t, const struct parsed *p,
+	   const struct backup_listed *b, const struct subject *of)
 {
 	struct arena *a = &t->cli->arena;
-	char *when = arena_alloc(a, TIME_TEXT_MAX);
+	const char *when = times_text(b->time, a);
 	const char **cell;
-	int64_t ns = 0;
 
-	(void)time_parse(str_or(strchr(line, ' '), " ") + 1, &ns);
-	time_format(ns / NS_PER_S * NS_PER_S, when);
-	if (!backup_passes(p, "id=", line) || !backup_passes(p, "time=", when))
+	if (!backup_passes(p, "id=", b->id) || !backup_passes(p, "time=", when))
 		return;
 	cell = table_row(t);
-	cell[0] = arena_printf(a, "%.8s", line);
+	cell[0] = arena_printf(a, "%.8s", b->id);
 	cell[1] = when;
-	cell[2] = text_ago(t->cli, ns);
-	cell[3] = origin;
+	cell[2] = text_ago(t->cli, b->time);
+	cell[3] = b->origin;
 	if (t->column_count > COLUMNS_OF_ONE) {
 		cell[4] = of->stack;
 		cell[5] = of->word;
 	}
-	if (str_eq(origin, "other"))
+	if (str_eq(b->origin, "other"))
 		cell[2] = arena_printf(a, "%s, by another cluster", cell[2]);
 }
 
@@ -132,19 +128,13 @@ static int
 add_backups(struct table *t, const struct parsed *p, const struct subject *of,
 	    struct err *e)
 {
-	struct strings lines = { 0 };
-	const char *origin = "";
-	const int r = backup_query(t->cli, &of->request, "", &lines, e);
+	struct backup_listing all = { 0 };
+	const char *run = NULL;
+	const int r = backup_start(t->cli, &of->request, &run, e)
+			      ?: backup_read_listing(t->cli, run, &all, e);
 
-	for (uint32_t i = lines.count; r == 0 && i > 0; i--) {
-		const char *line = lines.v[i - 1];
-
-		if (str_starts(line, BACKUP_SAYS_ORIGIN))
-			origin = line + strlen(BACKUP_SAYS_ORIGIN);
-		else if (str_starts(line, BACKUP_SAYS_SNAPSHOT))
-			add_backup(t, p, line + strlen(BACKUP_SAYS_SNAPSHOT),
-				   origin, of);
-	}
+	for (uint32_t i = all.count; i > 0; i--)
+		add_backup(t, p, &all.v[i - 1], of);
 	return r;
 }
 
@@ -246,10 +236,30 @@ list_all(struct cli *cli, const struct parsed *p)
 static int
 cmd_backup_ls(struct cli *cli, const struct parsed *p)
 {
-	return flag_bool(p, "all")
-		       ? list_all(cli, p)
-		       : list(cli, p,
-			      &(struct backup_request){ .verb = BACKUP_LIST });
+	const bool is_path =
+		p->args.count > 0 && strchr(p->args.v[0], ':') != NULL;
+	const bool is_of_cluster = flag_bool(p, "all") || flag_bool(p, "state");
+	const bool is_foreign = flag_given(p, "from") ||
+				flag_given(p, "key-file") ||
+				flag_given(p, "credentials");
+	const char *stack;
+	struct err e;
+	int r;
+
+	if (is_of_cluster && (p->args.count > 0 || is_foreign))
+		return cli_fail(cli, "--all and --state cannot be used with an "
+				     "argument or with --from");
+	if (is_path)
+		return backup_list_files(cli, p);
+	if (flag_given(p, "at"))
+		return cli_fail(cli, "--at needs SERVICE:PATH");
+	if (flag_bool(p, "all"))
+		return list_all(cli, p);
+	r = is_of_cluster ? -ENOENT : stack_name(cli, p, &stack, &e);
+	if (r == -ENOENT && !is_foreign)
+		return list(cli, p,
+			    &(struct backup_request){ .verb = BACKUP_LIST });
+	return r < 0 ? cli_fail_err(cli, &e) : backup_list_stack(cli, p, stack);
 }
 
 static int
@@ -326,6 +336,20 @@ cmd_backup_cancel(struct cli *cli, const struct parsed *p)
 	return cli_remove_each(cli, &p->args, "/backups/jobs");
 }
 
+static const struct flag ls_flags[] = {
+	FLAG("all", 'a', FLAG_BOOL,
+	     "List the backups of the cluster state and of each volume and "
+	     "bind mount"),
+	BACKUP_AT,
+	FILTER('f', "id and time; with --all also stack"),
+	LIST_FORMAT,
+	BACKUP_SOURCE_FLAGS,
+	IDS_ONLY,
+	FLAG("state", 0, FLAG_BOOL,
+	     "List the backups of the cluster state (the default outside of a "
+	     "project)"),
+};
+
 const struct command backup_list_commands[] = {
 	{ "volume backups", NULL, "[OPTIONS] VOLUME|FOLDER",
 	  "List the backups of a volume", "swarm volume backups shop_db",
@@ -340,13 +364,10 @@ const struct command backup_list_commands[] = {
 	  "swarm backup jobs --filter state=failed",
 	  FLAGS(FILTER('f', "name and state"), LIST_FORMAT, IDS_ONLY), 0, 0, 0,
 	  cmd_backup_jobs },
-	{ "backup ls", "backup list", "[OPTIONS]",
-	  "List the backups of the cluster's state", "swarm backup ls --all",
-	  FLAGS(FLAG("all", 'a', FLAG_BOOL,
-		     "Also list the backups of all volumes and bind mounts, by "
-		     "stack"),
-		FILTER('f', "id and time; with --all also stack"), LIST_FORMAT,
-		IDS_ONLY),
-	  0, 0, 0, cmd_backup_ls },
+	{ "backup ls", "backup list", "[OPTIONS] [STACK|SERVICE:PATH]",
+	  "List an application's backups and restore points, or backed-up "
+	  "files",
+	  "swarm backup ls shop", FLAG_ARRAY(ls_flags), 0, 1, 0,
+	  cmd_backup_ls },
 	{ 0 },
 };

@@ -341,7 +341,7 @@ await_copies(struct cli *cli, const struct stack_options *o, const char *name,
 		"failed (to deploy without one, pass --accept "
 		"data:restore-point)",
 		arena_printf(&cli->arena, "swarm stack ps %s", name),
-		o->is_quiet || o->format != NULL, o->timeout_ns
+		o->is_quiet || o->format != NULL, .timeout_ns = o->timeout_ns
 	};
 	struct point made = { 0 };
 	struct fill filled = { 0 };

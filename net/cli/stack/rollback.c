@@ -35,26 +35,28 @@ check_volumes(struct cli *cli, const struct parsed *p)
 
 /* Returns enum cli_exit. */
 static int
-ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
+ask(struct cli *cli, const struct parsed *p, const struct data_return *r,
     bool dry_run, struct buf *ret_body, struct stack_answer *ret)
 {
-	const char *path = arena_printf(
-		&cli->arena, "/stacks/%s/%s", cli_escape(cli, name),
-		flag_bool(p, "with-data") ? "restore" : "rollback");
+	const bool with_data = r->is_restore || flag_bool(p, "with-data");
+	const char *name = r->stack;
+	const char *path = arena_printf(&cli->arena, "/stacks/%s/%s",
+					cli_escape(cli, name),
+					with_data ? "restore" : "rollback");
 	struct err e = { 0 };
 
 	path = cli_path(cli, path,
 			&(struct params){
 				.dry_run = dry_run,
-				.to = to,
+				.to = r->to,
 				.message = flag_str(p, "message"),
 				.expect = flag_str(p, "expect"),
 				.data_of = *flag_list(p, "volume"),
 			});
-	if (!dry_run && !flag_bool(p, "with-data"))
+	if (!dry_run && !with_data)
 		path = follow_allow_queue(cli, flag_ns(p, "timeout"), path);
 	buf_clear(ret_body);
-	if (cli_ask(cli, "POST", path, NULL, ret_body, &e) < 0)
+	if (cli_ask(cli, "POST", path, r->body, ret_body, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (follow_pending(cli, name, ret_body) != CLI_OK)
 		return CLI_FAILED;
@@ -66,14 +68,15 @@ ask(struct cli *cli, const struct parsed *p, const char *name, const char *to,
 
 /* A dry run shows whether the leader obeys --expect. Returns enum cli_exit. */
 static int
-check_expected(struct cli *cli, const struct parsed *p, const char *name)
+check_expected(struct cli *cli, const struct parsed *p,
+	       const struct data_return *r)
 {
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
 
 	if (!flag_given(p, "expect") || flag_bool(p, "dry-run"))
 		return CLI_OK;
-	return ask(cli, p, name, flag_str(p, "to"), true, &body, &answer);
+	return ask(cli, p, r, true, &body, &answer);
 }
 
 static struct stack_options
@@ -87,19 +90,19 @@ options_of(const struct parsed *p)
 }
 
 static int
-roll_back(struct cli *cli, const struct parsed *p, const char *name)
+roll_back(struct cli *cli, const struct parsed *p, const struct data_return *r)
 {
 	const struct stack_options o = options_of(p);
-	const char *to = flag_str(p, "to");
+	const char *name = r->stack;
 	const bool dry_run = flag_bool(p, "dry-run");
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
 	struct err e = { 0 };
 	int rc;
 
-	if (flag_given(p, "to") && check_entry(cli, name, to, &e) < 0)
+	if (flag_given(p, "to") && check_entry(cli, name, r->to, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = ask(cli, p, name, to, dry_run, &body, &answer)
+	rc = ask(cli, p, r, dry_run, &body, &answer)
 		     ?: stack_put_answer(cli, &o, &body, &answer,
 					 dry_run ? stack_put_difference
 						 : stack_put_done);
@@ -145,15 +148,18 @@ list_services(struct cli *cli, const char *name, struct stack_answer *to,
 }
 
 static int
-await_return(struct cli *cli, const struct parsed *p, const char *name,
-	     const char *id)
+await_return(struct cli *cli, const struct parsed *p,
+	     const struct data_return *r, const char *id)
 {
+	const char *name = r->stack;
 	const struct stack_options o = options_of(p);
 	const struct copy_wait w = {
-		id, "the rollback failed",
+		id,
+		r->is_restore ? "the restore failed" : "the rollback failed",
 		arena_printf(&cli->arena, "swarm stack history %s", name),
 		flag_bool(p, "quiet") || flag_given(p, "format"),
-		flag_ns(p, "timeout")
+		flag_ns(p, "timeout"),
+		.cancels = r->is_restore
 	};
 	struct stack_answer then = { 0 };
 	struct stack_entry made = { 0 };
@@ -164,9 +170,9 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 	if (rc != CLI_OK)
 		return rc;
 	if (!str_empty(done.undo))
-		fprintf(cli->err,
-			"To undo this: swarm stack rollback --with-data --to "
-			"%s %s\n",
+		fprintf(cli->err, "To undo this: swarm %s %s %s\n",
+			r->is_restore ? "backup restore --at"
+				      : "stack rollback --with-data --to",
 			cli_clean(&cli->arena, done.undo),
 			cli_clean(&cli->arena, name));
 	then.entry = done.entry;
@@ -179,32 +185,35 @@ await_return(struct cli *cli, const struct parsed *p, const char *name,
 
 /* The user agrees to a certain point, not to the newest of an entry.
  */
-static int
-roll_back_data(struct cli *cli, const struct parsed *p, const char *name)
+int
+stack_return_data(struct cli *cli, const struct parsed *p,
+		  const struct data_return *r)
 {
+	struct data_return agreed = *r;
 	const struct stack_options o = options_of(p);
 	const bool dry_run = flag_bool(p, "dry-run");
 	const bool asks = !dry_run && cli->in_tty && !flag_bool(p, "force");
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
-	int rc = ask(cli, p, name, flag_str(p, "to"), dry_run || asks, &body,
-		     &answer)
+	int rc = ask(cli, p, r, dry_run || asks, &body, &answer)
 			 ?: stack_put_answer(cli, &o, &body, &answer,
 					     stack_put_difference);
 
 	if (rc != CLI_OK || dry_run)
 		return rc ?: stack_put_plan(cli, &answer);
 	if (asks &&
-	    !cli_confirm(cli,
-			 arena_printf(&cli->arena,
-				      "This rolls back to restore point %s.",
-				      cli_clean(&cli->arena, answer.point))))
+	    !cli_confirm(
+		    cli,
+		    arena_printf(&cli->arena, "This rolls back to %s %s.",
+				 r->body != NULL ? "backup" : "restore point",
+				 cli_clean(&cli->arena, answer.point))))
 		return cli_fail(cli, "Nothing was changed.");
+	agreed.to = r->body != NULL ? r->to : answer.point;
 	if (asks)
-		rc = ask(cli, p, name, answer.point, false, &body, &answer);
+		rc = ask(cli, p, &agreed, false, &body, &answer);
 	return rc != CLI_OK || flag_bool(p, "detach")
 		       ? rc
-		       : await_return(cli, p, name, answer.fill);
+		       : await_return(cli, p, r, answer.fill);
 }
 
 static int
@@ -225,8 +234,8 @@ static int
 cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 {
 	const int rc = format_check(cli, flag_str(p, "format"));
+	struct data_return r = { .to = flag_str(p, "to") };
 	struct err e = { 0 };
-	const char *name;
 
 	if (rc != CLI_OK)
 		return rc;
@@ -234,14 +243,14 @@ cmd_stack_rollback(struct cli *cli, const struct parsed *p)
 		return cli_fail(
 			cli,
 			"--to needs a revision from \"swarm stack history\"");
-	if (stack_name(cli, p, &name, &e) < 0 ||
+	if (stack_name(cli, p, &r.stack, &e) < 0 ||
 	    stack_check_folder(cli, p, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (flag_bool(p, "cancel"))
-		return cancel(cli, name);
-	return check_volumes(cli, p) ?: check_expected(cli, p, name)
-		       ?: (flag_bool(p, "with-data") ? roll_back_data
-						     : roll_back)(cli, p, name);
+		return cancel(cli, r.stack);
+	return check_volumes(cli, p) ?: check_expected(cli, p, &r)
+		       ?: (flag_bool(p, "with-data") ? stack_return_data
+						     : roll_back)(cli, p, &r);
 }
 
 static int

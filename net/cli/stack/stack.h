@@ -324,4 +324,17 @@ bool stack_needs_login(struct cli *cli, const struct stack_service *s);
 /* Names the images that stack_pin_images() could not pin. */
 void stack_warn_of_images(struct cli *cli, const struct stack_files *f);
 
+/* ---- rollback.c ---------------------------------------------------------- */
+
+struct data_return {
+	const char *stack;
+	const char *to;	  /* a revision, a restore point or STACK_BACKUP_TO */
+	const char *body; /* for a backup; else NULL */
+	bool is_restore;  /* the command is "backup restore" */
+};
+/* Rolls back with data. p has the flags of "stack rollback". Returns enum
+ * cli_exit. */
+int stack_return_data(struct cli *cli, const struct parsed *p,
+		      const struct data_return *r);
+
 #endif

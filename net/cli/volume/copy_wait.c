@@ -2,6 +2,7 @@
 #include "net/cli/volume/copy_wait.h"
 
 #include "core/base/str.h"
+#include "net/cli/backup/jobs.h"
 #include "net/cli/format.h"
 #include "net/cli/tree.h"
 #include "net/cli/wait.h"
@@ -119,6 +120,28 @@ poll_point(struct wait *wait, struct err *e)
 			     done, total, e);
 }
 
+/* Returns the status of the first job that is still restoring. */
+static const char *
+restic_progress(struct cli *cli, const char *fill_id)
+{
+	json_auto_t *all = NULL;
+	struct err ignored;
+
+	(void)cli_get(cli,
+		      cli_path(cli, "/backups/jobs",
+			       &(struct params){ .backup_run = fill_id }),
+		      &all, &ignored); /* it is only progress */
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *j = json_array_get(all, i);
+
+		if (!str_eq(tree_str(j, "Phase"), "ended"))
+			return arena_printf(&cli->arena, "%s: %s",
+					    backup_word(cli, j),
+					    backup_status(cli, j));
+	}
+	return "checking the restored data";
+}
+
 static int
 poll_fill(struct wait *wait, struct err *e)
 {
@@ -146,6 +169,12 @@ poll_fill(struct wait *wait, struct err *e)
 		return r;
 	if (f.phase == FILL_ENDED)
 		return conclude(w, &fill_type, &f, f.err, e);
+	if (f.is_from_backup && f.phase <= FILL_COPYING)
+		return cli->out_tty || wait->now_ns >= w->shown_ns + AMOUNT_NS
+			       ? show_progress(w,
+					       restic_progress(cli, f.head.id),
+					       0, 0, e)
+			       : WAIT_RUNNING;
 	if (!str_empty(f.waits))
 		return show_progress(
 			w, arena_printf(&cli->arena, "waiting for %s", f.waits),
@@ -153,6 +182,42 @@ poll_fill(struct wait *wait, struct err *e)
 	return show_progress(w, doing[f.phase],
 			     f.phase <= FILL_COPYING ? f.done_bytes : 0,
 			     f.total_bytes, e);
+}
+
+static void
+cancel_fill(struct cli *cli, const struct copy_wait *of)
+{
+	owned(buf_fini) struct buf body = { 0 };
+	struct err e;
+
+	if (cli_ask(cli, "DELETE",
+		    arena_printf(&cli->arena, "/fills/%s",
+				 cli_escape(cli, of->id)),
+		    NULL, &body, &e) == 0)
+		fputs("\nThe restore was cancelled, and nothing was changed.\n",
+		      cli->err);
+	else
+		fprintf(cli->err,
+			"\nThe restore could not be cancelled, and continues: "
+			"see \"%s\"\n",
+			of->see);
+	(void)fflush(cli->err);
+}
+
+/* The signal ends the command once it is no longer blocked. */
+static int
+await_or_cancel(struct watch *w)
+{
+	sigset_t before;
+	struct err e;
+	int r;
+
+	wait_block_signals(&before);
+	r = wait_until(&w->wait, &e);
+	if (r == -EINTR)
+		cancel_fill(w->wait.cli, w->of);
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
+	return r < 0 ? cli_fail_err(w->wait.cli, &e) : r;
 }
 
 static int
@@ -164,7 +229,8 @@ await(struct cli *cli, const struct copy_wait *of,
 			   of,
 			   .ret = ret };
 
-	return wait_run(&w.wait, WAIT_BY_SIGNAL);
+	return of->cancels ? await_or_cancel(&w)
+			   : wait_run(&w.wait, WAIT_BY_SIGNAL);
 }
 
 int

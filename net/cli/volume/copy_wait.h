@@ -24,6 +24,7 @@ struct copy_wait {
 	const char *see;    /* the command that shows the outcome later */
 	bool is_quiet;
 	int64_t timeout_ns; /* 0: none */
+	bool cancels;	    /* Ctrl-C cancels the fill, if it still can */
 };
 
 /* These return enum cli_exit. After CLI_OK, *ret is in the cli's arena. */

@@ -79,7 +79,8 @@ open_snapshot(const struct filling *f, struct err *e)
 {
 	const struct volume_order *o = f->o;
 	const struct volume_fact named = { o->role, .id = o->was_id,
-					   .epoch = o->was_epoch };
+					   .epoch = o->was_epoch,
+					   .move = o->move };
 	const char *path = str_or(o->text, "");
 	struct volume_fact is;
 	int fd;
@@ -90,7 +91,7 @@ open_snapshot(const struct filling *f, struct err *e)
 		if (!id_valid(str_or(o->was_id, "")) ||
 		    !copies_read(f->dir, copies_path("", &named, f->a) + 1,
 				 f->a, &is) ||
-		    (o->role == COPY_POINT && !is.complete))
+		    (o->role != COPY_FORMER && !is.complete))
 			return err_set(e, -ENOENT, "its snapshot is gone");
 	}
 	if (o->role == COPY_POINT &&
