@@ -9,189 +9,25 @@
 #include "core/codec/strings.h"
 #include "core/drill/drills.h"
 #include "core/manager/update/revision.h"
-#include "core/model/cert_labels.h"
 #include "core/model/stack/hostname.h"
 #include "core/model/image/pin.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
-#include "core/model/text.h"
-#include "core/model/secret_data.h"
+#include "core/point/closed_copy.h"
 
 #define MEMORY_MIN (INT64_C(128) << 20) /* of a service without a limit */
 #define MEMORY_SPARED_PERCENT 10
 #define CPU_SHARES 256 /* a quarter of the usual weight */
 #define OOM_SCORE 1000 /* the kernel kills it first */
-#define NETWORK "default"
 
 struct maker {
 	struct homes_view *v;
 	const struct drill *d;
 	struct arena *a;
-	const char *name; /* of the copy */
+	struct closed_copy copy;
 	struct stack *stack;
 	struct strings nodes; /* of each of its services */
 };
-
-/* ---- networks ------------------------------------------------------------ */
-
-static struct kvs
-stack_label(const struct maker *w, const struct kvs *labels)
-{
-	return kvs_with(labels, w->a, STACK_LABEL, w->name);
-}
-
-static const char *
-need_network(struct maker *w, const char *real_name)
-{
-	const char *name = data_rename(real_name, w->d->stack, w->name, w->a);
-
-	for (uint32_t i = 0; i < w->stack->networks.count; i++)
-		if (str_eq(w->stack->networks.v[i].name, name))
-			return name;
-	*array_push(&w->stack->networks, w->a) = (struct network_body){
-		name, "overlay", .internal = true,
-		.labels = stack_label(w, &(struct kvs){ 0 })
-	};
-	return name;
-}
-
-/* Other services may address it by its full name, or by its container's
- * name. */
-static void
-attach(struct maker *w, struct task_spec *t, const struct service *real,
-       struct network_attachment_config at)
-{
-	const char *container = kvs_get(&real->spec.task.container->labels,
-					LABEL_CONTAINER_NAME);
-
-	for (uint32_t i = 0; i < t->networks.count; i++)
-		if (str_eq(t->networks.v[i].target, at.target))
-			return;
-	at.address = at.virtual_ip = NULL;
-	at.aliases = strings_copy(&at.aliases, w->a);
-	strings_add(&at.aliases, w->a, real->spec.name);
-	if (!str_empty(container))
-		strings_add(&at.aliases, w->a, container);
-	*array_push(&t->networks, w->a) = at;
-}
-
-static void
-close_networks(struct maker *w, struct task_spec *t, const struct service *real)
-{
-	const struct task_spec was = *t;
-
-	t->networks.v = NULL;
-	t->networks.count = 0;
-	for (uint32_t i = 0; i < was.networks.count; i++) {
-		struct network_attachment_config at = was.networks.v[i];
-		const struct network *n = state_get(w->v->state, OBJECT_NETWORK,
-						    str_or(at.target, ""));
-
-		if (n != NULL && str_eq(n->driver, "null")) {
-			if (!str_empty(at.service))
-				at.service = data_rename(
-					at.service, w->d->stack, w->name, w->a);
-			*array_push(&t->networks, w->a) = at;
-			continue;
-		}
-		if (n != NULL && !str_eq(n->driver, "overlay"))
-			at = (struct network_attachment_config){ 0 };
-		at.target = need_network(
-			w, n != NULL && str_eq(n->driver, "overlay") ? n->name
-								     : NETWORK);
-		attach(w, t, real, at);
-	}
-	if (t->networks.count == 0)
-		attach(w, t, real,
-		       (struct network_attachment_config){
-			       .target = need_network(w, NETWORK) });
-}
-
-/* ---- data ---------------------------------------------------------------- */
-
-static const struct drill_volume *
-volume_at(const struct maker *w, const char *service, const char *target)
-{
-	for (uint32_t i = 0; i < w->d->volumes.count; i++) {
-		const struct snapshot *s = &w->d->volumes.v[i].of;
-
-		for (uint32_t k = 0; k < s->uses.count; k++)
-			if (str_eq(s->uses.v[k].service, service) &&
-			    s->uses.v[k].slot <= 1 &&
-			    str_eq(path_clean(str_or(s->uses.v[k].target, ""),
-					      w->a),
-				   path_clean(target, w->a)))
-				return &w->d->volumes.v[i];
-	}
-	return NULL;
-}
-
-/* Returns the restored folder that contains the path, or NULL. */
-static const struct drill_volume *
-folder_with(const struct maker *w, const char *path)
-{
-	for (uint32_t i = 0; i < w->d->volumes.count; i++)
-		if (str_starts(path, arena_printf(w->a, "%s/",
-						  w->d->volumes.v[i].of.name)))
-			return &w->d->volumes.v[i];
-	return NULL;
-}
-
-/* Returns false if the test copy omits the mount. Anything that it would write
- * to a host, or to a volume that was not restored, is discarded with its
- * task. */
-static bool
-close_mount(struct maker *w, const struct service *real, struct mount *m)
-{
-	const char *source = str_or(m->source, "");
-	const struct drill_volume *x = volume_at(w, real->spec.name, m->target);
-	const char *part = m->volume != NULL ? m->volume->subpath : NULL;
-
-	if (m->type == MOUNT_BIND && str_ends(source, ".sock"))
-		return false;
-	if (x == NULL && m->type == MOUNT_BIND &&
-	    (x = folder_with(w, source)) != NULL)
-		part = source + strlen(x->of.name) + 1;
-	if (x == NULL && (m->read_only || m->type == MOUNT_TMPFS))
-		return true;
-	if (x == NULL && m->type == MOUNT_BIND) {
-		m->read_only = true;
-		return true;
-	}
-	*m = (struct mount){ MOUNT_VOLUME, x != NULL ? x->name : NULL,
-			     m->target, .read_only = m->read_only };
-	if (x != NULL && !str_empty(part))
-		m->volume = arena_dup(
-			w->a, &(struct volume_options){ .subpath = part },
-			sizeof(*m->volume));
-	return true;
-}
-
-static bool
-has_mount_at(const struct container_spec *c, const char *path, struct arena *a)
-{
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		if (str_eq(path_clean(c->mounts.v[i].target, a), path))
-			return true;
-	return false;
-}
-
-static void
-close_mounts(struct maker *w, struct container_spec *c,
-	     const struct service *real)
-{
-	uint32_t kept = 0;
-
-	for (uint32_t i = 0; i < real->unnamed.count; i++)
-		if (!has_mount_at(c, real->unnamed.v[i], w->a))
-			*array_add(&c->mounts, w->a) =
-				(struct mount){ MOUNT_VOLUME,
-						.target = real->unnamed.v[i] };
-	for (uint32_t i = 0; i < c->mounts.count; i++)
-		if (close_mount(w, real, &c->mounts.v[i]))
-			c->mounts.v[kept++] = c->mounts.v[i];
-	c->mounts.count = kept;
-}
 
 /* ---- services ------------------------------------------------------------ */
 
@@ -224,86 +60,37 @@ node_for(const struct maker *w, const struct service *real)
 }
 
 static void
-run_once(struct maker *w, struct service_spec *spec, const char *node_id)
+pin_to_node(struct maker *w, struct service_spec *spec, const char *node_id)
 {
-	const bool is_job = mode_is_job(mode_of(spec));
-	const bool is_off =
-		mode_of(spec) == MODE_REPLICATED && service_replicas(spec) == 0;
 	struct placement *place = arena_alloc(w->a, sizeof(*place));
 
-	spec->mode = (struct service_mode){ 0 };
-	if (is_job) {
-		spec->mode.replicated_job =
-			arena_alloc(w->a, sizeof(struct replicated_job_mode));
-	} else {
-		spec->mode.replicated =
-			arena_alloc(w->a, sizeof(struct replicated_mode));
-		spec->mode.replicated->replicas =
-			(struct opt_u64){ true, !is_off };
-	}
 	strings_add(&place->constraints, w->a,
 		    arena_printf(w->a, "node.id==%s", node_id));
 	spec->task.placement = place;
 }
 
-/* Of swarm's settings, only these stay. */
-static struct kvs
-labels_for(const struct maker *w, const struct kvs *real)
-{
-	static const char *const kept[] = { LABEL_DRILL_CHECK, LABEL_CERTS,
-					    STACK_MEANING_LABEL,
-					    STACK_DEPENDS_LABEL };
-	struct kvs ret = stack_label(w, &(struct kvs){ 0 });
-
-	for (size_t i = 0; i < ARRAY_LEN(kept); i++)
-		if (kvs_get(real, kept[i]) != NULL)
-			ret = kvs_with(&ret, w->a, kept[i],
-				       kvs_get(real, kept[i]));
-	ret = kvs_with(&ret, w->a, LABEL_EPHEMERAL, "all");
-	return kvs_with(&ret, w->a, LABEL_DRILL_OF, w->d->stack);
-}
-
-/* Without the real labels, no proxy that reads them sends it a request. */
 static void
 add_service(struct maker *w, const struct service *real)
 {
 	struct stack_service *to = array_push(&w->stack->services, w->a);
-	const struct host_config *h = host_config_of(real->spec.task.container);
 	struct service_spec *spec = &to->spec;
 	struct container_spec *c;
 
 	*to = (struct stack_service){ .registry_auth = real->registry_auth };
-	model_copy(&service_spec_type, &real->spec, w->a, spec);
+	closed_copy_service(&w->copy, &real->spec, &real->unnamed, spec);
 	c = spec->task.container;
-	spec->name = data_rename(real->spec.name, w->d->stack, w->name, w->a);
-	spec->labels = labels_for(w, &real->spec.labels);
+	spec->labels =
+		kvs_with(&spec->labels, w->a, LABEL_DRILL_OF, w->d->stack);
 	if (hostname_is_stable(spec))
 		to->hostnames = kvs_with(&to->hostnames, w->a, "1",
 					 hostname_of_slot(real, "1", w->a));
 	else if (hostname_is_stable(
 			 &real->spec)) /* the copy is not protected */
 		c->hostname = hostname_of_slot(real, "1", w->a);
-	if (spec->endpoint != NULL)
-		*spec->endpoint =
-			(struct endpoint_spec){ .mode = spec->endpoint->mode };
-	spec->task.log_driver =
-		arena_dup(w->a, &(struct driver){ .name = "json-file" },
-			  sizeof(struct driver));
-	c->labels = stack_label(w, &(struct kvs){ 0 });
-	c->labels = kvs_with(
-		&c->labels, w->a, LABEL_FILES,
-		kvs_get(&real->spec.task.container->labels, LABEL_FILES));
 	c->oom_score_adj = OOM_SCORE;
-	c->host = arena_dup(
-		w->a,
-		&(struct host_config){ .cpu_shares = CPU_SHARES,
-				       .cpuset_cpus = h->cpuset_cpus },
-		sizeof(*c->host));
-	close_mounts(w, c, real);
-	close_networks(w, &spec->task, real);
+	c->host->cpu_shares = CPU_SHARES;
 	*array_push(&w->nodes, w->a) = node_for(w, real);
-	run_once(w, spec, w->nodes.v[w->nodes.count - 1]);
-	preview_unprotect(spec, w->a);
+	pin_to_node(w, spec, w->nodes.v[w->nodes.count - 1]);
 }
 
 /* ---- memory -------------------------------------------------------------- */
@@ -369,11 +156,18 @@ int
 copy_make(struct homes_view *v, const struct drill *d, struct stack *ret,
 	  struct kvs *ret_pins, struct err *e)
 {
-	struct maker w = { v, d, &v->arena,
-			   drill_stack_name(d->stack, &v->arena),
+	struct maker w = { v,
+			   d,
+			   &v->arena,
+			   { v->state, &v->arena, d->stack,
+			     .name = drill_stack_name(d->stack, &v->arena) },
 			   .stack = ret };
 
-	*ret = (struct stack){ .name = w.name };
+	*ret = (struct stack){ .name = w.copy.name };
+	for (uint32_t i = 0; i < d->volumes.count; i++)
+		*array_push(&w.copy.volumes, w.a) =
+			(struct copied_volume){ &d->volumes.v[i].of,
+						d->volumes.v[i].name };
 	*ret_pins = (struct kvs){ 0 };
 	state_each (struct service, s, v->state, OBJECT_SERVICE) {
 		const struct image_pin *pin;
@@ -388,6 +182,11 @@ copy_make(struct homes_view *v, const struct drill *d, struct stack *ret,
 				ret_pins, s->spec.task.container->image, pin,
 				w.a);
 	}
+	for (uint32_t i = 0; i < w.copy.networks.count; i++)
+		*array_push(&ret->networks, w.a) = (struct network_body){
+			w.copy.networks.v[i], "overlay", .internal = true,
+			.labels = closed_copy_label(&w.copy, &(struct kvs){ 0 })
+		};
 	if (ret->services.count == 0)
 		return err_set(e, -ENOENT, "stack %s has no service to start",
 			       d->stack);

@@ -7,7 +7,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
-#include "core/point/points.h"
+#include "core/point/closed_copy.h"
 
 /* The user has accepted these with the return. After a point that failed, the
  * tasks have never stopped using them. */
@@ -128,6 +128,20 @@ forget_failures(struct homes_view *v, const struct tx *tx, const char *stack)
 	}
 }
 
+/* Returns the point as the fill's stack needs it. */
+static const struct point *
+point_for(struct feature_node *n, const struct fill *f, const struct point *p)
+{
+	struct point *own;
+
+	if (str_eq(f->stack, p->stack))
+		return p;
+	own = arena_alloc(n->arena, sizeof(*own));
+	own->stack = f->stack;
+	own->state = beside_state(n->state, p, f, n->arena);
+	return own;
+}
+
 static void
 commit(struct feature_node *n, const struct fill *f, const struct point *p)
 {
@@ -144,7 +158,7 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 	homes_view_init(&v, n->state, n->controllers, n->now);
 	why = asker_trouble(n) ?: fill_obstacle(&v, f);
 	if (why == NULL)
-		roll_back_to(n, p, r, &reply);
+		roll_back_to(n, point_for(n, f, p), r, &reply);
 	to = homes_edit(&v, f);
 	if (why != NULL || reply.status >= 400) {
 		fill_fail(to, str_or(why, reply.why));

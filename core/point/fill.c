@@ -188,6 +188,9 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 		return "its restore point was deleted";
 	if (p->phase == POINT_FAILED)
 		return p->err;
+	if (f->purpose == FILL_RETURN && !str_eq(f->stack, p->stack) &&
+	    controllers_has_stack(v->state, f->stack))
+		return "a stack with the preview's name was deployed";
 	if (f->is_from_backup && stored_obstacle(v, f) != NULL)
 		return stored_obstacle(v, f);
 	if (f->purpose == FILL_PREVIEW &&
@@ -305,8 +308,10 @@ switch_item(struct homes_view *v, const struct fill *f,
 	const struct point *p = state_get(v->state, OBJECT_POINT, f->point_id);
 	struct volume_object *o =
 		replace_commit(v, replacement_of(f, item), item->from.as_of);
+	const bool is_beside = f->purpose == FILL_RETURN && p != NULL &&
+			       !str_eq(p->stack, f->stack);
 
-	if (f->purpose == FILL_RETURN && p != NULL) {
+	if (f->purpose == FILL_RETURN && p != NULL && !is_beside) {
 		o->back_epoch = o->epoch;
 		o->back_index = p->head.made;
 		if (f->is_from_backup)
@@ -322,7 +327,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 		o->claimed_at = v->now.wall_ns;
 	if (f->purpose == FILL_CLONE)
 		replace_note_original(v, o, item->from.name);
-	if (f->purpose == FILL_PREVIEW)
+	if (f->purpose == FILL_PREVIEW || is_beside)
 		o->cloned_for = arena_strdup(object_arena(o), f->stack);
 	for (uint32_t i = 0; i < item->from.uses.count; i++)
 		if (!item->from.uses.v[i].is_global)

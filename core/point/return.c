@@ -14,13 +14,17 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/heritage.h"
 #include "core/manager/homes/stay.h"
+#include "core/manager/upgrade.h"
 #include "core/model/status.h"
+#include "core/model/team/user.h"
+#include "core/point/closed_copy.h"
 #include "core/point/stored.h"
 #include "core/protocol/volume/unnamed.h"
 
 struct planning {
 	struct control *c;
 	struct homes_view v;
+	const char *source; /* the point's stack; may not be the target */
 	const struct point *p;
 	const char *name, *kind;   /* of p: "1.2", "restore point" */
 	struct stored *stored;	   /* NULL: p is no backup */
@@ -63,7 +67,7 @@ point_between(struct planning *w, const struct stack_entry *first,
 static int
 choose_point(struct planning *w, struct err *e)
 {
-	const char *stack = w->c->r->target, *to = w->c->r->params.to;
+	const char *stack = w->source, *to = w->c->r->params.to;
 	const struct entries all = history_entries(w->v.state, stack, w->c->a);
 	const struct stack_entry *good = rollback_target(all), *last;
 	const struct point *later;
@@ -99,7 +103,7 @@ choose_point(struct planning *w, struct err *e)
 
 /* The specifications have to pass now, and again at the commit. */
 static int
-try_specs(struct planning *w, struct err *e)
+try_specs(struct planning *w, const struct stack_state *to, struct err *e)
 {
 	struct control_reply reply = { 0 };
 	struct request r = *w->c->r;
@@ -115,7 +119,8 @@ try_specs(struct planning *w, struct err *e)
 		r.params.point = w->name;
 		r.params.restored = true;
 	}
-	rollback_to_state(&c, &w->p->state);
+	r.params.data_from = NULL;
+	rollback_to_state(&c, to);
 	code = reply.status >= 400
 		       ? err_set(e, reply.status == 403 ? -EACCES : -EEXIST,
 				 "%s", reply.why)
@@ -405,12 +410,112 @@ check_places(struct planning *w, struct err *e)
 	return 0;
 }
 
+/* ---- a preview ----------------------------------------------------------- */
+
+static bool
+is_beside(const struct planning *w)
+{
+	return !str_empty(w->c->r->params.data_from);
+}
+
+static bool
+has_volume(struct planning *w, const char *name)
+{
+	const struct volumes all = homes_named(&w->v, name);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_empty(all.v[i]->node_id))
+			return true;
+	return false;
+}
+
+static int
+add_beside(struct planning *w, struct snapshot s, struct err *e)
+{
+	const char *why = w->stored == NULL ? data_trouble(&w->v, &s) : NULL;
+	const char *name;
+
+	if (!beside_needs(&s))
+		return 0;
+	if (why != NULL)
+		return err_set(e, -EBUSY, "cannot copy %s: %s",
+			       stay_word(s.name, w->c->a), why);
+	name = beside_rename(&s, w->source, w->f->stack, w->c->a);
+	/* A global service has this volume on each node. */
+	for (uint32_t i = 0; i < w->f->items.count; i++)
+		if (str_eq(w->f->items.v[i].name, name))
+			return 0;
+	if (has_volume(w, name))
+		return err_set(e, -EEXIST,
+			       "volume %s already exists: give the preview "
+			       "another name, or remove the volume",
+			       name);
+	*array_push(&w->copied, w->c->a) = s;
+	(void)fill_add(&w->v, w->f, &s, name, NULL);
+	return 0;
+}
+
+static int
+plan_beside(struct planning *w, struct err *e)
+{
+	const char *stack = w->f->stack;
+	struct stack_state to;
+	int r = 0;
+
+	if (str_eq(stack, w->source) ||
+	    controllers_has_stack(w->v.state, stack))
+		return err_set(e, -EEXIST,
+			       "the name %s is taken: give the preview a new "
+			       "one",
+			       stack);
+	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
+		r = add_beside(w, w->p->snapshots.v[i], e);
+	if (r < 0)
+		return r;
+	to = beside_state(w->v.state, w->p, w->f, w->c->a);
+	r = try_specs(w, &to, e);
+	for (uint32_t i = 0; i < w->p->uncovered.count; i++)
+		warn(w, arena_printf(w->c->a, "The preview gets no copy of %s.",
+				     w->p->uncovered.v[i]));
+	warn(w,
+	     arena_printf(w->c->a,
+			  "Stack %s stays unchanged. The preview has no "
+			  "ports, routes, schedules or outside access: reach "
+			  "it with \"swarm forward\" or \"swarm exec\", and "
+			  "delete it with \"swarm stack rm --volumes %s\".",
+			  w->source, stack));
+	return r;
+}
+
+/* ---- the request --------------------------------------------------------- */
+
+static int
+plan_in_place(struct planning *w, struct err *e)
+{
+	int r = check_choice(w, e) ?: try_specs(w, &w->p->state, e) ?: check_places(w, e);
+
+	w->now = data_of_stack(&w->v, w->source);
+	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
+		r = add_snapshot(w, &w->p->snapshots.v[i], e);
+	return r;
+}
+
 static int
 find_source(struct planning *w, struct err *e)
 {
-	const int r = w->stored != NULL ? stored_begin(w->stored, &w->p, e)
-					: choose_point(w, e);
+	const int role = w->c->r->role;
+	int r;
 
+	if ((w->stored != NULL || is_beside(w)) && role != 0 &&
+	    role != USER_ADMIN)
+		return err_set(e, -EACCES,
+			       "only an admin can restore from a backup, or "
+			       "under another name");
+	if ((w->stored != NULL || is_beside(w)) &&
+	    upgrade_check(w->v.state, RELEASE_0_8, e) < 0)
+		return -EBUSY;
+	r = w->stored != NULL ? stored_begin(w->stored, &w->p, e)
+			      : choose_point(w, e);
 	if (r < 0)
 		return r;
 	w->kind = w->stored != NULL ? "backup" : "restore point";
@@ -427,13 +532,9 @@ plan_return(struct planning *w, struct err *e)
 	int r = jobs_check(&w->v, jobs_on_stack(&w->v, c->r->target),
 			   JOB_ROLLBACK, e);
 
-	if (r == 0)
-		r = find_source(w, e) ?: check_choice(w, e);
-	if (r == 0)
-		r = try_specs(w, e) ?: check_places(w, e);
+	r = r ?: find_source(w, e);
 	if (r < 0)
 		return r;
-	w->now = data_of_stack(&w->v, c->r->target);
 	w->f = fill_new(
 		&w->v, c->env->rand_state,
 		&(struct fill){
@@ -446,8 +547,7 @@ plan_return(struct planning *w, struct err *e)
 				arena_printf(c->a, "back to %s%s, with data",
 					     w->stored != NULL ? "backup " : "",
 					     w->name)) });
-	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
-		r = add_snapshot(w, &w->p->snapshots.v[i], e);
+	r = is_beside(w) ? plan_beside(w, e) : plan_in_place(w, e);
 	why = r == 0 ? fill_obstacle(&w->v, w->f) : NULL;
 	if (why != NULL)
 		return err_set(e, -EBUSY, "%s", why);
@@ -455,7 +555,8 @@ plan_return(struct planning *w, struct err *e)
 		return r;
 	if (w->stored != NULL)
 		stored_start(w->stored, w->f);
-	warn_of_the_rest(w);
+	if (!is_beside(w))
+		warn_of_the_rest(w);
 	return (w->stored != NULL ? stored_check_room
 				  : data_check_copies)(&w->v, &w->copied, e);
 }
@@ -465,8 +566,9 @@ return_request(struct control *c)
 {
 	const bool dry_run = c->r->params.dry_run;
 	owned(buf_fini) struct buf text = { 0 };
-	struct planning w = { .c = c };
-	struct stored stored = { c, .v = &w.v };
+	struct planning w = { c, .source = str_or(c->r->params.data_from,
+						  c->r->target) };
+	struct stored stored = { c, &w.v, .stack = w.source };
 	struct err e;
 	int r;
 

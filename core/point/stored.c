@@ -14,9 +14,7 @@
 #include "core/manager/references.h"
 #include "core/manager/rotation.h"
 #include "core/manager/scheduler/image_gc.h"
-#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
-#include "core/model/team/user.h"
 #include "core/point/stored.h"
 
 #define FOLDER_COPY_NAME "restore"
@@ -38,11 +36,6 @@ read_body(struct stored *w, struct err *e)
 	struct stack_restore body = { 0 };
 	int r;
 
-	if (c->r->role != 0 && c->r->role != USER_ADMIN)
-		return err_set(e, -EACCES,
-			       "only an admin can restore from a backup");
-	if (upgrade_check(c->env->state, RELEASE_0_8, e) < 0)
-		return -EBUSY;
 	if (model_json_read(&stack_restore_type, c->r->body, c->r->body_len,
 			    c->a, &body, e) < 0)
 		return -EINVAL;
@@ -52,10 +45,10 @@ read_body(struct stored *w, struct err *e)
 	for (uint32_t i = 0; r == 0 && i < w->backup.state.services.count; i++)
 		if (!str_eq(kvs_get(&w->backup.state.services.v[i].spec.labels,
 				    STACK_LABEL),
-			    c->r->target))
+			    w->stack))
 			return err_set(e, -EINVAL,
 				       "the backup is not of stack %s",
-				       c->r->target);
+				       w->stack);
 	return r;
 }
 
@@ -212,7 +205,8 @@ place(struct stored *w, bool at_home, struct err *e)
 		s->node_id = n->head.id;
 		s->hostname = node_name(n);
 		s->path = NULL;
-		s->id = source_is_path(s->name)
+		s->id = source_is_path(s->name) &&
+					str_eq(w->stack, w->c->r->target)
 				? homes_new_id(w->v, w->c->env->rand_state)
 				: NULL;
 		*array_push(&w->placed, w->c->a) = *s;
@@ -254,7 +248,7 @@ add_point(struct stored *w)
 {
 	struct point like = {
 		.head.id = homes_new_id(w->v, w->c->env->rand_state),
-		.stack = w->c->r->target,
+		.stack = w->stack,
 		.origin = POINT_FOR_COPY,
 		.author = history_author(w->c),
 		.phase = POINT_READY,
@@ -324,6 +318,7 @@ restore_item(struct stored *w, const struct fill *f,
 	struct backup_delivery to = { item->volume_id,
 				      .epoch = item->next_epoch };
 
+	j.as = item->name;
 	if (source_is_path(item->name)) {
 		j.as = FOLDER_COPY_NAME;
 		to = (struct backup_delivery){ item->from.id, .epoch = 1 };
@@ -400,7 +395,7 @@ stored_start(struct stored *w, struct fill *f)
 			if (str_eq(f->items.v[k].from.backup_id,
 				   p->of.backup_id))
 				restore_item(w, f, p, &f->items.v[k]);
-		if (!p->is_data)
+		if (!p->is_data && str_eq(f->stack, w->stack))
 			restore_if_missing(w, f, p);
 	}
 }

@@ -6,10 +6,11 @@
 #include "core/point/points.h"
 #include "core/protocol/backup/stack_backup.h"
 
-/* One request. Set the first two members. The others are in c->a. */
+/* One request. Set the first three members. The others are in c->a. */
 struct stored {
 	struct control *c;
 	struct homes_view *v;
+	const char *stack; /* that was backed up */
 	struct stack_backup backup;
 	struct backup_target *source; /* NULL: the cluster's own target */
 	LIST_OF(const struct content *) added; /* to the view */

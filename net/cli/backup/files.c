@@ -455,9 +455,10 @@ backup_restore_files(struct cli *cli, const struct parsed *p)
 	int r;
 
 	if (flag_given(p, "dry-run") || flag_given(p, "detach") ||
-	    flag_given(p, "expect"))
-		return cli_fail(cli, "--detach, --dry-run and --expect only "
-				     "apply to the restore of a whole stack");
+	    flag_given(p, "expect") || flag_given(p, "as"))
+		return cli_fail(cli,
+				"--as, --detach, --dry-run and --expect only "
+				"apply to the restore of a whole stack");
 	if (is_local && str_empty(flag_str(p, "output")))
 		return cli_fail(cli, "--output needs a path");
 	if (find_place(cli, p, &w, &e) < 0 ||

@@ -187,6 +187,22 @@ plan(struct backup_reader *r, struct data_return *to, struct buf *body,
 	return code;
 }
 
+/* A leader of the previous release would roll an existing stack back. */
+static int
+check_preview_name(struct cli *cli, const char *name, struct err *e)
+{
+	json_auto_t *all = NULL;
+	const int r = stack_check_name(name, e)
+			      ?: stack_get_services(cli, name, &all, e);
+
+	return r < 0 || json_array_size(all) == 0
+		       ? r
+		       : err_set(e, -EEXIST,
+				 "stack %s already exists: give --as a new "
+				 "name",
+				 name);
+}
+
 static int
 restore_stack(struct cli *cli, const struct parsed *p)
 {
@@ -197,11 +213,13 @@ restore_stack(struct cli *cli, const struct parsed *p)
 	owned(buf_fini) struct buf body = { .secret = true };
 	struct backup_reader r = { cli, .p = p };
 	struct data_return to = { .is_restore = true };
+	const char *as = flag_text(p, "as");
 	struct err e;
 
 	if (flag_given(p, "output"))
 		return cli_fail(cli, "--output needs SERVICE:PATH");
-	if (stack_name(cli, p, &to.stack, &e) < 0 ||
+	if ((as != NULL && check_preview_name(cli, as, &e) < 0) ||
+	    stack_name(cli, p, &to.stack, &e) < 0 ||
 	    stack_check_folder(cli,
 			       &(struct parsed){ rollback->command, p->global,
 						 rollback->flags,
@@ -211,6 +229,10 @@ restore_stack(struct cli *cli, const struct parsed *p)
 		return cli_fail_err(cli, &e);
 	for (size_t i = 0; i < ARRAY_LEN(shared); i++)
 		flag_copy(rollback, p, shared[i]);
+	if (as != NULL) {
+		to.source = to.stack;
+		to.stack = as;
+	}
 	return stack_return_data(cli, rollback, &to);
 }
 
@@ -224,6 +246,10 @@ cmd_backup_restore(struct cli *cli, const struct parsed *p)
 
 static const struct flag restore_flags[] = {
 	ACCEPT,
+	TYPED("as", 0, FLAG_STRING, "name",
+	      "Restore as a new, isolated stack, and leave the original "
+	      "unchanged",
+	      NULL),
 	FLAG("at", 0, FLAG_STRING,
 	     "An ID from 'swarm backup ls', or a time or an age such as 24h "
 	     "(default the latest)"),

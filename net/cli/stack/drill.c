@@ -135,16 +135,7 @@ static int
 check_stack(struct cli *cli, const char *stack, struct err *e)
 {
 	json_auto_t *all = NULL;
-	const char *filters = NULL;
-	const int r =
-		cli_filters(cli,
-			    stack_filters(cli, &(struct strings){ 0 }, stack),
-			    &filters, e)
-			?: cli_get(cli,
-				   cli_path(cli, "/services",
-					    &(struct params){
-						    .filters = filters }),
-				   &all, e);
+	const int r = stack_get_services(cli, stack, &all, e);
 
 	return r < 0 || json_array_size(all) > 0
 		       ? r

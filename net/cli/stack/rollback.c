@@ -49,6 +49,7 @@ ask(struct cli *cli, const struct parsed *p, const struct data_return *r,
 			&(struct params){
 				.dry_run = dry_run,
 				.to = r->to,
+				.data_from = r->source,
 				.message = flag_str(p, "message"),
 				.expect = flag_str(p, "expect"),
 				.data_of = *flag_list(p, "volume"),
@@ -118,6 +119,22 @@ roll_back(struct cli *cli, const struct parsed *p, const struct data_return *r)
 
 /* ---- with data ----------------------------------------------------------- */
 
+int
+stack_get_services(struct cli *cli, const char *name, json_t **ret,
+		   struct err *e)
+{
+	const char *filters = NULL;
+
+	return cli_filters(cli,
+			   stack_filters(cli, &(struct strings){ 0 }, name),
+			   &filters, e)
+		       ?: cli_get(cli,
+				  cli_path(cli, "/services",
+					   &(struct params){ .filters =
+								     filters }),
+				  ret, e);
+}
+
 /* All tasks are new, and the services may be, too. */
 static int
 list_services(struct cli *cli, const char *name, struct stack_answer *to,
@@ -125,16 +142,7 @@ list_services(struct cli *cli, const char *name, struct stack_answer *to,
 {
 	struct arena *a = &cli->arena;
 	json_auto_t *all = NULL;
-	const char *filters = NULL;
-	const int r =
-		cli_filters(cli,
-			    stack_filters(cli, &(struct strings){ 0 }, name),
-			    &filters, e)
-			?: cli_get(cli,
-				   cli_path(cli, "/services",
-					    &(struct params){
-						    .filters = filters }),
-				   &all, e);
+	const int r = stack_get_services(cli, name, &all, e);
 
 	for (size_t i = 0; i < json_array_size(all); i++)
 		*array_add(&to->changes, a) = (struct stack_change){
@@ -192,7 +200,8 @@ stack_return_data(struct cli *cli, const struct parsed *p,
 	struct data_return agreed = *r;
 	const struct stack_options o = options_of(p);
 	const bool dry_run = flag_bool(p, "dry-run");
-	const bool asks = !dry_run && cli->in_tty && !flag_bool(p, "force");
+	const bool asks = !dry_run && cli->in_tty && !flag_bool(p, "force") &&
+			  r->source == NULL;
 	owned(buf_fini) struct buf body = { 0 };
 	struct stack_answer answer = { 0 };
 	int rc = ask(cli, p, r, dry_run || asks, &body, &answer)

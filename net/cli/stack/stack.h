@@ -326,11 +326,16 @@ void stack_warn_of_images(struct cli *cli, const struct stack_files *f);
 
 /* ---- rollback.c ---------------------------------------------------------- */
 
+/* Gets the list of the stack's services, which the caller frees. */
+int stack_get_services(struct cli *cli, const char *name, struct json_t **ret,
+		       struct err *e);
+
 struct data_return {
 	const char *stack;
-	const char *to;	  /* a revision, a restore point or STACK_BACKUP_TO */
-	const char *body; /* for a backup; else NULL */
-	bool is_restore;  /* the command is "backup restore" */
+	const char *to;	    /* a revision, a restore point or STACK_BACKUP_TO */
+	const char *body;   /* for a backup; else NULL */
+	const char *source; /* if the stack is a new preview of it; else NULL */
+	bool is_restore;    /* the command is "backup restore" */
 };
 /* Rolls back with data. p has the flags of "stack rollback". Returns enum
  * cli_exit. */

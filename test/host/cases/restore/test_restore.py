@@ -3,7 +3,7 @@ import os
 import signal
 
 import backups
-from cluster import Cluster
+from cluster import NET, Cluster
 from data import says
 from node import Background, check, check_in, long, wait_for
 from shop import Shop, service
@@ -123,6 +123,39 @@ def test_a_bind_mount_returns_and_its_files_are_kept():
         is_tidy(c)
         s.m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split())
         s.expect("damaged")
+
+
+@long
+def test_a_restore_under_another_name_is_an_isolated_preview():
+    with Cluster(1) as c:
+        s = Shop(c)
+        backups.to_directory(c)
+        folder = c.dir + "/uploads"
+        os.mkdir(folder)
+        s.deploy({"db": service(0, "rows:/d"),
+                  "web": service(1, folder + ":/d", secrets=["key"], ports=["127.0.0.1:8080:80"])})
+        s.write("saved")
+        s.m.swarm("backup", "create")
+        backup = times(s.m)[0]
+        s.write("point")
+        point = s.point()
+        s.deploy({"db": service(0, "rows:/d"), "web": service(2, folder + ":/d", secrets=["key"])}, key="new")
+        s.write("now")
+        check_in("already exists", restore(s.m, "--as", "shop", "shop", ok=False))
+
+        reach = "busybox ping -c1 -W1 %s >/dev/null && echo yes || echo no"
+        same(s.sh("shop_web", reach % (NET + "254")), "yes")
+        for at, text in (backup, "saved"), (point, "point"):
+            restore(s.m, "--at", at, "--as", "look", "shop")
+            s.expect(text, 1, stack="look")
+            same(s.sh("look_web", "cat /run/secrets/key"), "old")
+            same([s.sh("look_web", reach % to) for to in ("db", NET + "254")], ["yes", "no"])
+            check("8080" not in s.m.swarm("stack", "services", "look"), "it has a port")
+            s.write("changed", stack="look")
+            s.expect("now", 2)
+            s.m.swarm("stack", "rm", "--volumes", "--detach=false", "look")
+            wait_for("its volumes are gone", lambda: "look" not in s.m.swarm("volume", "ls"))
+        same(s.sh("shop_web", "cat /run/secrets/key"), "new")
 
 
 @long
