@@ -23,7 +23,7 @@ TYPE(snapshot_use, "SnapshotUse",
 	STRING(target, "Target", 3, 0),
 	BOOL(is_global, "Global", 4, OMIT),
 	STRING(unnamed_of, "UnnamedOf", 5, INTERNAL),
-	STRING(subpath, "Subpath", 6, OMIT));
+	STRING(subpath, "Subpath", 6, OMIT | SINCE(RELEASE_0_8)));
 #undef THIS
 
 #define THIS struct snapshot
