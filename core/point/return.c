@@ -294,6 +294,24 @@ check_choice(const struct planning *w, struct err *e)
 	return 0;
 }
 
+/* The name in a backup may have gone to another application since, or may come
+ * from another cluster. */
+static int
+check_owner(struct planning *w, const struct volume_object *o, struct err *e)
+{
+	const struct dependents all = dependents_outside(&w->v, o, w->source);
+
+	for (uint32_t i = 0; i < w->now.snapshots.count; i++)
+		if (str_eq(w->now.snapshots.v[i].volume_id, o->head.id))
+			return 0;
+	return all.count == 0
+		       ? 0
+		       : err_set(e, -EEXIST,
+				 "the backup would replace %s, which %s uses: "
+				 "restore under another name with --as",
+				 stay_word(o->name, w->c->a), all.v[0].name);
+}
+
 static int
 add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 {
@@ -311,6 +329,8 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	}
 	if (o != NULL && belongs_to_stranger(w, o))
 		return 0;
+	if (o != NULL && w->stored != NULL && check_owner(w, o, e) < 0)
+		return -EEXIST;
 	*array_push(&w->copied, w->c->a) = *s;
 	if (check_snapshot(w, s, e) < 0 || check_namesakes(w, s, o, e) < 0)
 		return -EBUSY;
@@ -492,8 +512,10 @@ plan_beside(struct planning *w, struct err *e)
 static int
 plan_in_place(struct planning *w, struct err *e)
 {
-	int r = check_choice(w, e) ?: try_specs(w, &w->p->state, e) ?: check_places(w, e);
+	int r = check_choice(w, e) ?: try_specs(w, &w->p->state, e);
 
+	if (r == 0)
+		r = check_places(w, e);
 	w->now = data_of_stack(&w->v, w->source);
 	for (uint32_t i = 0; r == 0 && i < w->p->snapshots.count; i++)
 		r = add_snapshot(w, &w->p->snapshots.v[i], e);

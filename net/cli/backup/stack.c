@@ -139,7 +139,8 @@ backup_list_stack(struct cli *cli, const struct parsed *p, const char *stack)
 	if (r.source == NULL)
 		get_background(cli, stack, &b);
 	/* An existing stack may just have no backup yet. */
-	if ((json_array_size(b.history) == 0 || t.volumes.count > 0) &&
+	if ((json_array_size(b.history) == 0 || t.volumes.count > 0 ||
+	     r.has_no_target) &&
 	    times_check_any(&r, &t, &e) < 0)
 		return cli_fail_err(cli, &e);
 	for (uint32_t i = 0; i < t.volumes.count; i++)

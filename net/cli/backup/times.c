@@ -138,7 +138,8 @@ reader_open(struct backup_reader *r, struct err *e)
 		add_series(r, &all.series.v[i]);
 	for (uint32_t i = 0; i < all.pending.count; i++)
 		add_series(r, &all.pending.v[i]);
-	return code == -ENOENT ? 0 : code;
+	r->has_no_target = code == -ENOENT;
+	return r->has_no_target ? 0 : code;
 }
 
 /* ---- the lists ----------------------------------------------------------- */
@@ -350,6 +351,13 @@ times_check_any(const struct backup_reader *r, const struct stack_times *t,
 
 	if (t->all.count > 0)
 		return 0;
+	if (r->has_no_target)
+		return err_set(
+			e, -ENOENT,
+			"stack %s has no backup, because " BACKUP_NO_TARGET
+			": run \"" BACKUP_TARGET_REMEDY "\"; for the "
+			"backups of another cluster, use --from",
+			t->stack);
 	if (t->volumes.count > 0 && t->volumes.v[0].err != NULL)
 		return err_set(e, -ENOENT, "%s", t->volumes.v[0].err);
 	for (uint32_t i = 0; i < r->series.count; i++)

@@ -27,6 +27,7 @@ struct backup_reader {
 	struct cli *cli;
 	const struct parsed *p;
 	struct backup_location *source; /* NULL: the cluster's own target */
+	bool has_no_target;
 	LIST_OF(struct backup_series) series; /* those that a stack has used */
 };
 

@@ -373,8 +373,9 @@ static const struct flag backup_show_flags[] = {
 };
 
 const struct command backup_commands[] = {
-	GROUP("backup", "Back up the cluster's state and data",
-	      "swarm backup create -o cluster.backup"),
+	GROUP("backup",
+	      "Back up and restore applications, files and the cluster",
+	      "swarm backup ls shop"),
 	{ "backup create", NULL, "[OPTIONS]",
 	  "Back up the cluster's state, volumes and images",
 	  "swarm backup create", FLAG_ARRAY(backup_create_flags), 0, 0, 0,

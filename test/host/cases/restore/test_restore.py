@@ -97,8 +97,13 @@ def test_an_application_of_a_lost_cluster_joins_the_others():
         check_in("key", restore(new, *source, c.dir + "/wrong", "shop", ok=False))
         check_in("the stacks with backups are: shop", restore(new, *source, c.dir + "/key", "shp", ok=False))
         same(len(times(new, *source, c.dir + "/key")), 1)
+        check_in("use --from", restore(new, "shop", ok=False))
         check("shop" not in new.swarm("stack", "ls"), "a failed restore has created it")
 
+        new.swarm("service", "create", "--name", "squatter", "--mount", "source=shop_rows,target=/d", "swarm/whoami")
+        check_in("which squatter uses", restore(new, *source, c.dir + "/key", "shop", ok=False))
+        new.swarm("service", "rm", "squatter")
+        wait_for("its task is gone", lambda: "squatter" not in new.swarm("volume", "ls"))
         restore(new, *source, c.dir + "/key", "shop")
         s.m = new
         s.expect("saved", 1)
