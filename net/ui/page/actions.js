@@ -66,6 +66,16 @@ const ACTIONS = {
 	/** @type {ActionOn<Version>} */
 	restore: (d) => ({ verb: 'Roll back with data', title: `Roll ${d.Name} back to restore point ${d.To}`, line: `stack rollback --dry-run --with-data --to ${d.To} ${d.Name}`,
 		interrupts: true, effect: 'Stops the stack, and rolls back its services and its data.' }),
+	// Reading the backup target takes seconds, so the list is only read on request.
+	/** @type {ActionOn<Named>} */
+	listTimes: (d) => ({ verb: 'Restore from backup', title: `Backups and restore points of ${d.Name}`, line: `backup ls --format json ${d.Name}`,
+		onlyReads: true, effect: '', columns: {
+			Time: (x) => clock(Date.parse(x.Time)), Source: (x) => lines([x.Source, x.Status && toned('warn', x.Status)]), Revision: (x) => x.Revision,
+			Test: (x) => toned(x.Test === 'failed' ? 'bad' : 'good', x.Test),
+			'': (x) => buttons(actionButton(ACTIONS.restoreTime, { Name: d.Name, To: x.ID })) } }),
+	/** @type {ActionOn<Version>} */
+	restoreTime: (d) => ({ verb: 'Restore', title: `Restore ${d.Name} to ${d.To}`, line: `backup restore --dry-run --at ${d.To} ${d.Name}`,
+		interrupts: true, effect: 'Restores the services and the data of the stack. Its current state is kept as a restore point.' }),
 	/** @type {ActionOn<Version>} */
 	changes: (d) => ({ verb: 'Changes', title: `Revision ${d.To} of ${d.Name}`, line: `stack history ${d.Name} ${d.To}`, onlyReads: true, effect: '' }),
 	/** @type {ActionOn<Named>} */

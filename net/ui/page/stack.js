@@ -116,4 +116,5 @@ const drillSection = (stack) => listSection('Last restore test', 'backup drills 
 	Start: (d) => d.Start,
 	Check: (d) => d.Check,
 	'Last passed': (d) => d.GoodAt ? moment(d.GoodAt) : 'never',
-}, 'This stack has not passed a restore test yet.'), volumesOf(stack).some((v) => v.HasBackup) && actionButton(ACTIONS.drill, { Name: stack }));
+}, 'This stack has not passed a restore test yet.'), volumesOf(stack).some((v) => v.HasBackup) &&
+	buttons(actionButton(ACTIONS.drill, { Name: stack }), actionButton(ACTIONS.listTimes, { Name: stack })));
