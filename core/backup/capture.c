@@ -299,6 +299,21 @@ capture_step(struct job_turn *t)
 		jobs_advance(t);
 }
 
+/* A restore point, a restore test and a restore each need one more copy. In a
+ * pool, the copy for backups shares its blocks with the volume. */
+static bool
+leaves_room(const struct homes_view *v, const char *node_id,
+	    const struct backup_series *s)
+{
+	struct node_usage u = { 0 };
+
+	(void)controllers_usage_of(v->m, node_id, &u); /* or none is known */
+	return disk_of_volumes(&u)->total_bytes == 0 ||
+	       (u.has_pool && !source_is_path(s->of.name)) ||
+	       disk_headroom(disk_of_volumes(&u)) >=
+		       (int64_t)s->known.size_bytes;
+}
+
 /* A copy is kept for the next due time, which then copies only differences. But
  * services need the room more. */
 static bool
@@ -317,6 +332,7 @@ is_needed(struct homes_view *v, const char *node_id,
 	       backups_target(v->state) != NULL &&
 	       str_eq(o->node_id, node_id) && n != NULL &&
 	       disk_level_of_volumes(&n->status) < DISK_NEARLY_FULL &&
+	       leaves_room(v, node_id, s) &&
 	       series_policy(v, &s->of).mode == BACKUP_PAUSE;
 }
 

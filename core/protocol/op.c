@@ -64,8 +64,8 @@ static const struct op_row rows[] = {
 	[OP_METRICS] = { ROUTES("GET /metrics"),
 		ROW(METRICS, ASKED, NOTHING, NEVER, WORKS) },
 	[OP_SYSTEM_DF] = { ROUTES("GET /system/df"),
-		ROW(USAGE, ASKED, NOTHING, NEVER, WORKS),
-		PARAMS(P(types)) },
+		ROW(USAGE, ASKED, NOTHING, NEVER, WORKS), ABOUT(NODE),
+		PARAMS(P(types), P(usage)) },
 	[OP_AUTH] = { ROUTES("POST /auth"),
 		ROW(REGISTRY, ASKED, NOTHING, NEVER, WORKS), JSON },
 

@@ -157,6 +157,9 @@ int images_collect(struct images *im, const struct spare_rule *rule,
 struct json;
 void images_put_usage(struct images *im, const struct strings *used,
 		      struct arena *a, struct json *w);
+/* Returns the size of the layers that none of the images with these IDs has. */
+int64_t images_bytes_without(const struct images *im,
+			     const struct strings *kept);
 
 /*
  * Finds what images_save() or a push shall send. A name without a tag means all

@@ -1,6 +1,7 @@
 /* image_usage.c - the disk usage of images; see image.h. */
 #include "core/base/json.h"
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "exec/image/images.h"
 #include "exec/image/name.h"
 
@@ -87,4 +88,21 @@ images_put_usage(struct images *im, const struct strings *used, struct arena *a,
 	for (size_t i = 0; i < images_total(im); i++)
 		put_image(w, im, images_at(im, i), used, a);
 	json_close(w, ']');
+}
+
+int64_t
+images_bytes_without(const struct images *im, const struct strings *kept)
+{
+	int64_t bytes = 0;
+
+	for (uint32_t i = 0; i < im->index.layers.count; i++) {
+		const struct layer_record *l = &im->index.layers.v[i];
+		bool is_kept = false;
+
+		for (uint32_t k = 0; k < im->index.images.count; k++)
+			is_kept |= has_layer(&im->index.images.v[k], l->id) &&
+				   strings_has(kept, im->index.images.v[k].id);
+		bytes += is_kept ? 0 : l->size;
+	}
+	return bytes;
 }

@@ -265,6 +265,23 @@ note_pruned(const struct volumes_host *h, const struct removal *w,
 	h->changed(h->ctx, &w->copy);
 }
 
+static bool
+may_prune(const struct volumes_host *h, const struct volume *v, bool all)
+{
+	return is_dangling(v, &h->used) && v->options.count == 0 &&
+	       (is_anonymous(v) || (all && !h->is_needed(h->ctx, v->name)));
+}
+
+bool
+volumes_prune_frees(const struct volumes_host *h, const char *name,
+		    struct arena *a)
+{
+	const struct volume v = read_volume(h->root, name, a);
+
+	return may_prune(h, &v, true) &&
+	       !(h->is_member && h->is_protected(h->ctx, name));
+}
+
 int
 volumes_prune(const struct volumes_host *h, const struct request *r,
 	      struct arena *a, struct volumes_pruned *ret, struct err *e)
@@ -282,9 +299,7 @@ volumes_prune(const struct volumes_host *h, const struct request *r,
 		struct volume v = read_volume(h->root, names.v[i], a);
 		struct removal w = { .purges = r->params.purge };
 
-		if (is_dangling(&v, &h->used) && v.options.count == 0 &&
-		    (is_anonymous(&v) ||
-		     (all && !h->is_needed(h->ctx, v.name))) &&
+		if (may_prune(h, &v, all) &&
 		    filters_prune_labels(&f, &v.labels) &&
 		    take_out(h, &v, a, &w, e) == 0)
 			note_pruned(h, &w, a, &p);

@@ -57,5 +57,8 @@ struct volumes_pruned {
 };
 int volumes_prune(const struct volumes_host *h, const struct request *r,
 		  struct arena *a, struct volumes_pruned *ret, struct err *e);
+/* Returns whether a prune of all volumes would delete this one immediately. */
+bool volumes_prune_frees(const struct volumes_host *h, const char *name,
+			 struct arena *a);
 
 #endif

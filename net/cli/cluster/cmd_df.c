@@ -1,8 +1,10 @@
-/* cmd_df.c - swarm system df: this host's disk usage. */
+/* cmd_df.c - swarm system df: this host's disk usage, and that of each
+ * application. */
 #include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
+#include "net/cli/volume/usage.h"
 
 static const struct column columns[] = {
 	{ "Type", "TYPE", NULL, 0 },
@@ -15,7 +17,8 @@ static const struct column columns[] = {
 struct usage {
 	const char *type;
 	size_t total, active;
-	int64_t size, used; /* bytes; used: by active objects */
+	int64_t size, used; /* bytes; used: the part that is not freed */
+	const char *remedy; /* the command that frees the rest */
 };
 
 static void
@@ -36,6 +39,15 @@ add_usage(struct table *t, const struct usage *u)
 			(int)((double)left * 100 / (double)u->size));
 }
 
+/* A daemon of this release knows what the cluster still needs. */
+static struct usage
+with_prunable(struct usage u, const json_t *df, const char *path)
+{
+	if (tree_get(df, path) != NULL)
+		u.used = u.size - tree_i64(df, path);
+	return u;
+}
+
 /* A layer shared by several images counts once in the total, and not as used by
  * any single image. */
 static struct usage
@@ -44,7 +56,8 @@ of_images(const json_t *df)
 	const json_t *list = tree_get(df, "Images");
 	struct usage u = { .type = "Images",
 			   .total = json_array_size(list),
-			   .size = tree_i64(df, "LayersSize") };
+			   .size = tree_i64(df, "LayersSize"),
+			   .remedy = "image prune --all" };
 
 	for (size_t i = 0; i < u.total; i++) {
 		const json_t *image = json_array_get(list, i);
@@ -55,7 +68,7 @@ of_images(const json_t *df)
 		u.active++;
 		u.used += tree_i64(image, "Size") - (shared > 0 ? shared : 0);
 	}
-	return u;
+	return with_prunable(u, df, "Prunable.Images");
 }
 
 static struct usage
@@ -63,7 +76,8 @@ of_containers(const json_t *df)
 {
 	const json_t *list = tree_get(df, "Containers");
 	struct usage u = { .type = "Containers",
-			   .total = json_array_size(list) };
+			   .total = json_array_size(list),
+			   .remedy = "container prune" };
 
 	for (size_t i = 0; i < u.total; i++) {
 		const json_t *c = json_array_get(list, i);
@@ -81,7 +95,8 @@ of_volumes(const json_t *df)
 {
 	const json_t *list = tree_get(df, "Volumes");
 	struct usage u = { .type = "Local Volumes",
-			   .total = json_array_size(list) };
+			   .total = json_array_size(list),
+			   .remedy = "volume prune --all" };
 
 	for (size_t i = 0; i < u.total; i++) {
 		const json_t *v = json_array_get(list, i);
@@ -96,19 +111,22 @@ of_volumes(const json_t *df)
 	u.active += (size_t)tree_i64(df, "UnlistedVolumes.RunningCount");
 	u.size += tree_i64(df, "UnlistedVolumes.Size");
 	u.used += tree_i64(df, "UnlistedVolumes.RunningSize");
-	return u;
+	return with_prunable(u, df, "Prunable.Volumes");
 }
 
+/* The logs of removed tasks are kept, so no command frees them. */
 static struct usage
 of_logs(const json_t *df)
 {
+	const int64_t size =
+		tree_i64(df, "Logs.Size") + tree_i64(df, "Logs.KeptSize");
+
 	return (struct usage){
 		.type = "Logs",
 		.total = (size_t)tree_i64(df, "Logs.Count"),
 		.active = (size_t)tree_i64(df, "Logs.RunningCount"),
-		.size = tree_i64(df, "Logs.Size") +
-			tree_i64(df, "Logs.KeptSize"),
-		.used = tree_i64(df, "Logs.RunningSize"),
+		.size = size,
+		.used = size,
 	};
 }
 
@@ -162,7 +180,16 @@ print_sums(struct cli *cli, const json_t *df, const char *format)
 		add_usage(&t, &logs);
 	rc = table_print(&t, format, false);
 	table_fini(&t);
-	return rc;
+	if (rc != CLI_OK || *format != '\0' || tree_get(df, "Prunable") == NULL)
+		return rc;
+	for (size_t i = 0; i < ARRAY_LEN(u); i++)
+		if (u[i].size > u[i].used)
+			fprintf(cli->out,
+				"To delete %s of unused %s: swarm %s\n",
+				text_bytes(&cli->arena, u[i].size - u[i].used),
+				text_lower(u[i].type, &cli->arena),
+				u[i].remedy);
+	return usage_print_stacks(cli, df);
 }
 
 static int
@@ -176,7 +203,10 @@ cmd_system_df(struct cli *cli, const struct parsed *p)
 	if (flag_bool(p, "verbose") && *format != '\0')
 		return cli_fail(cli, "--format and --verbose cannot be used "
 				     "together");
-	rc = cli_get(cli, "/system/df", &df, &e);
+	rc = cli_get(
+		cli,
+		cli_path(cli, "/system/df", &(struct params){ .usage = true }),
+		&df, &e);
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	rc = flag_bool(p, "verbose") ? print_each(cli, df)
@@ -187,7 +217,7 @@ cmd_system_df(struct cli *cli, const struct parsed *p)
 
 const struct command df_commands[] = {
 	{ "df", "system df", "[OPTIONS]",
-	  "Show disk usage of this node's images, containers and volumes",
+	  "Show the disk usage of this node, and of each application",
 	  "swarm df --verbose",
 	  FLAGS(LIST_FORMAT,
 		FLAG("verbose", 'v', FLAG_BOOL,

@@ -44,6 +44,9 @@ void api_hand_over(struct daemon *d, struct child_config config, int client);
 /* Each answers the operations of one enum op_at. */
 void api_container(struct daemon *d, const struct request *r);
 void api_disk_usage(struct daemon *d, const struct request *r);
+/* needed has the IDs of the images that a prune keeps for the cluster. */
+void api_measure_disk(struct daemon *d, const struct request *r,
+		      const struct strings *needed);
 void api_exec(struct daemon *d, const struct request *r);
 /* Refuses a request for another node, which could not be passed on. */
 bool api_is_for_here(struct daemon *d, const struct request *r);

@@ -38,6 +38,11 @@ struct usage {
 	 * containers use the first ones. */
 	struct strings unlisted;
 	uint32_t unlisted_used;
+	LIST_OF(struct volume_fact) copies; /* the last ones of those */
+	/* With the parameter "usage": what a prune of everything would free. */
+	bool foresees;
+	int64_t prunable_image_bytes;
+	struct strings prunable_volumes;
 	/* For a request to prune volumes, which has no containers. */
 	struct volumes_pruned pruned;
 	bool prunes;
@@ -139,11 +144,61 @@ find_unlisted(struct usage *u)
 		}
 	}
 	(void)copies_list(dir, false, a, &r, &ignored);
-	for (uint32_t i = 0; i < r.facts.count; i++)
-		if (r.facts.v[i].role != COPY_LIVE &&
-		    r.facts.v[i].role != COPY_DELETED)
-			*array_push(&u->unlisted, a) =
-				copies_path(dir, &r.facts.v[i], a);
+	for (uint32_t i = 0; i < r.facts.count; i++) {
+		if (r.facts.v[i].role == COPY_LIVE ||
+		    r.facts.v[i].role == COPY_DELETED)
+			continue;
+		*array_push(&u->unlisted, a) =
+			copies_path(dir, &r.facts.v[i], a);
+		*array_push(&u->copies, a) = r.facts.v[i];
+	}
+}
+
+static void
+put_copies(struct usage *u, struct json *w)
+{
+	static const char *const roles[COPY_ROLES] = {
+		[COPY_INCOMING] = "incoming", [COPY_FORMER] = "former",
+		[COPY_STANDBY] = "standby",   [COPY_STILL] = "still",
+		[COPY_POINT] = "point",
+	};
+	const int64_t *sizes = u->sizes + u->containers.count +
+			       u->volumes.count + u->unlisted.count -
+			       u->copies.count;
+
+	if (node_id(u->d->node) == NULL || !u->wants[VOLUMES])
+		return;
+	json_put_str(w, "NodeID", node_id(u->d->node));
+	json_put_open(w, "Copies", '[');
+	for (uint32_t i = 0; i < u->copies.count; i++) {
+		const struct volume_fact *f = &u->copies.v[i];
+
+		json_open(w, '{');
+		json_put_str(w, "Role", roles[f->role]);
+		json_put_str(w, "ID", f->id);
+		json_put_u64(w, "Epoch", f->epoch);
+		json_put_str(w, "Job", str_or(f->move, ""));
+		json_put_i64(w, "Size", sizes[i]);
+		json_close(w, '}');
+	}
+	json_close(w, ']');
+}
+
+static void
+put_prunable(struct usage *u, struct json *w)
+{
+	int64_t bytes = 0;
+
+	if (!u->foresees)
+		return;
+	for (uint32_t i = 0; i < u->volumes.count; i++)
+		if (strings_has(&u->prunable_volumes, u->volumes.v[i]) &&
+		    u->sizes[u->containers.count + i] > 0)
+			bytes += u->sizes[u->containers.count + i];
+	json_put_open(w, "Prunable", '{');
+	json_put_i64(w, "Images", u->prunable_image_bytes);
+	json_put_i64(w, "Volumes", bytes);
+	json_close(w, '}');
 }
 
 static void
@@ -227,6 +282,8 @@ put_usage(struct usage *u)
 	put_containers(u, &u->json);
 	put_volumes(u, &u->json);
 	put_unlisted(u, &u->json);
+	put_copies(u, &u->json);
+	put_prunable(u, &u->json);
 	put_logs(u, &u->json);
 	if (wants(u, BUILD_CACHE, "BuildCache", &u->json)) {
 		json_open(&u->json, '[');
@@ -304,8 +361,27 @@ images_of(const struct container_uses *c, struct arena *a)
 	return ids;
 }
 
+static void
+foresee_prune(struct usage *u, const struct strings *needed)
+{
+	struct arena *a = &u->arena;
+	const struct volumes_host host = api_volumes_host(u->d, a);
+	struct strings used = { 0 }, kept;
+
+	node_images_used(u->d->node, a, &used);
+	kept = images_ids(u->d->images, &used, a);
+	for (uint32_t i = 0; i < needed->count; i++)
+		strings_add(&kept, a, needed->v[i]);
+	u->foresees = true;
+	u->prunable_image_bytes = images_bytes_without(u->d->images, &kept);
+	for (uint32_t i = 0; i < u->volumes.count; i++)
+		if (volumes_prune_frees(&host, u->volumes.v[i], a))
+			*array_push(&u->prunable_volumes, a) = u->volumes.v[i];
+}
+
 void
-api_disk_usage(struct daemon *d, const struct request *r)
+api_measure_disk(struct daemon *d, const struct request *r,
+		 const struct strings *needed)
 {
 	const struct strings all = { 0 };
 	const struct strings words = r->api_minor < 42 ? all : r->params.types;
@@ -329,6 +405,8 @@ api_disk_usage(struct daemon *d, const struct request *r)
 		u->volumes = volumes_names(d->options.root, &u->arena);
 		find_unlisted(u);
 	}
+	if (r->params.usage)
+		foresee_prune(u, needed);
 	images = images_of(&u->containers, &u->arena);
 	json_open(&u->json, '{');
 	if (u->wants[IMAGES])

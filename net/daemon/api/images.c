@@ -119,6 +119,11 @@ prune_now(struct pending *p, const struct effect *f)
 		add_kept(p->d, &leader, &x->arena, &needed);
 	else
 		(void)images_add_loaded(p->d->images, NULL, &x->arena, &needed);
+	if (x->request.op == OP_SYSTEM_DF) {
+		api_measure_disk(p->d, &x->request, &needed);
+		prune_free(p);
+		return;
+	}
 	done = answer(p->d, &x->request, &needed);
 	if (done->status == 200 && !known && needed.count > 0) {
 		done->body.len -= strlen("}\n");
@@ -200,7 +205,7 @@ ask_leader(struct daemon *d, const struct request *r)
 
 	request_copy(r, &x->arena, &x->request);
 	image_question_add(d, &x->question,
-			   r->op == OP_IMAGE_PRUNE ? &all : &one);
+			   r->op == OP_IMAGE_REMOVE ? &one : &all);
 	image_question_ask(d, x->question.id,
 			   &(struct share_ask){ .about = SHARE_NEEDED });
 }
@@ -261,4 +266,14 @@ api_images(struct daemon *d, const struct request *r)
 		ask_leader(d, r);
 	else
 		image_record_end(answer(d, r, &(struct strings){ 0 }));
+}
+
+/* With "usage", the answer says what a prune would free. */
+void
+api_disk_usage(struct daemon *d, const struct request *r)
+{
+	if (r->params.usage && node_id(d->node) != NULL)
+		ask_leader(d, r);
+	else
+		api_measure_disk(d, r, &(struct strings){ 0 });
 }

@@ -154,7 +154,7 @@ static const struct fake_answer answers[] = {
 	{ "DELETE /volumes/data9?report=true", 204, "", 0 },
 	{ "DELETE /volumes/data10?force=true&report=true", 409,
 	  "{\"message\":\"remove data10: volume is in use - [web.1.x]\"}", 0 },
-	{ "GET /system/df", 200,
+	{ "GET /system/df?usage=true", 200,
 	  "{\"LayersSize\":3000,\"Images\":[{\"Size\":2500,\"SharedSize\":500,"
 	  "\"Containers\":1},{\"Size\":1500,\"SharedSize\":500}],"
 	  "\"Containers\":[{\"State\":\"running\",\"SizeRw\":10},{\"State\":"
