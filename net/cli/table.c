@@ -58,7 +58,8 @@ const struct command unlisted_commands[] = {
 #define TABLES(TOPIC, X) \
 	TOPIC("Set up a cluster") \
 	X(swarm) X(join_token) X(cluster) X(daemon) X(completion) X(node) \
-	X(node_update) X(node_add) X(context) X(ssh) X(address) X(rollout) \
+	X(node_update) X(node_add) X(node_replace) \
+	X(context) X(ssh) X(address) X(rollout) \
 	TOPIC("Deploy applications") \
 	X(compose) X(compose_up) X(compose_down) X(compose_control) \
 	X(compose_run) X(compose_enter) X(compose_ps) X(compose_list) \
@@ -81,8 +82,8 @@ const struct command unlisted_commands[] = {
 	X(image) X(history) X(load) X(pull) X(tag) X(registry) X(login) \
 	X(system_image) \
 	TOPIC("Protect the cluster") \
-	X(backup) X(backup_list) X(backup_restore) X(backup_target) X(drill) \
-	X(ca) X(unlock) X(cert) X(user) X(audit) X(ssh_login) \
+	X(backup) X(backup_list) X(backup_restore) X(backup_target) \
+	X(drill) X(ca) X(unlock) X(cert) X(user) X(audit) X(ssh_login) \
 	X(dial_stdio) X(unlisted)
 
 #define NOTHING(title)

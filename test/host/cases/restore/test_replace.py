@@ -1,0 +1,61 @@
+"""One command gives the place of a lost host to a new one."""
+import backups
+from cluster import Cluster
+from data import says, standby
+from node import check, check_in, long, real_timeouts
+from shop import Shop, service
+
+
+@long
+@real_timeouts
+def test_a_new_host_gets_the_labels_role_and_data_of_a_lost_one():
+    with Cluster(3) as c:
+        s = Shop(c, is_protected=False)
+        m, lost = s.m, c.hosts[2]
+        backups.to_directory(c)
+        m.swarm("update", "--backup-volumes", "off")
+        m.swarm("node", "update", "--label-add", "disk=ssd", lost.name)
+        place = {"placement": {"constraints": ["node.labels.disk==ssd"]}}
+        s.deploy({"db": service(0, "rows:/d", deploy=place), "web": service(1, "files:/d", deploy=place)})
+        s.deploy({"db": service(0, "rows:/d", deploy=place)}, name="unsaved",
+                 volumes={"rows": {"labels": {"swarm.backup": "off"}}})
+        s.write("saved")
+        point = s.point()
+        m.swarm("backup", "create")
+        new = c.host()
+        new.join(m)
+        check_in("that is down", m.swarm("node", "replace", "-f", lost.name, new.name, ok=False))
+        lost.power_off()
+        says(m, "Down", "node", "ls")
+
+        check_in("neither a standby nor a backup",
+                 m.swarm("node", "replace", "-f", lost.name, new.name, ok=False))
+        m.swarm("stack", "rm", "unsaved")
+        check_in("must be powered off", m.swarm("node", "replace", lost.name, new.name, ok=False))
+        check(not m.node(new)["Spec"]["Labels"], "a refused command has changed the new node")
+        said = m.swarm("node", "replace", "-f", lost.name, new.name, stderr=True)
+        check_in("shop_rows continues from its backup", said)
+        check_in(point + " of shop", said)
+        s.expect("saved")
+        check(m.node(new)["Spec"]["Role"] == "manager", m.node(new))
+        check(lost.name not in m.swarm("node", "ls", "--format", "{{.Hostname}}").split(), "it is listed")
+
+
+@long
+@real_timeouts
+def test_a_standby_is_promoted():
+    with Cluster(1, 1) as c:
+        s = Shop(c, is_protected=False)
+        m, lost = c.hosts
+        m.swarm("node", "pause", m.name)
+        rows = {"labels": {"swarm.standby": "1", "swarm.standby.every": "1s"}}
+        s.deploy({"db": service(0, "rows:/d")}, volumes={"rows": rows})
+        s.sh("shop_db", "echo copied >/d/f")
+        m.swarm("node", "activate", m.name)
+        standby(c, "shop_rows")
+        new = c.host()
+        new.join(m)
+        lost.power_off()
+        says(m, "Down", "node", "ls")
+        check_in("continues from its standby", m.swarm("node", "replace", "-f", lost.name, new.name, stderr=True))
+        check(s.sh("shop_db", "cat /d/f") == "copied", "the data is lost")
