@@ -360,6 +360,38 @@ put_aliases(FILE *out, const struct command *c)
 	fputc('\n', out);
 }
 
+static bool
+has_flag(const struct command *c, const char *name)
+{
+	for (size_t i = 0; i < c->flag_count; i++)
+		if (str_eq(c->flags[i].name, name))
+			return true;
+	return false;
+}
+
+/* Most flags of "init" are settings that can be changed later, and would hide
+ * those that cannot. */
+static void
+put_init_flags(FILE *out, const struct command *c, int width)
+{
+	const struct command *update = command_find("update");
+	owned(buf_fini) struct buf later = { 0 };
+	const struct flag *rows[FLAGS_MAX];
+	const size_t count = shown(c->flags, c->flag_count, rows);
+	struct flag own[FLAGS_MAX];
+	size_t own_count = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (has_flag(update, rows[i]->name))
+			buf_printf(&later, "%s--%s", later.len > 0 ? ", " : "",
+				   rows[i]->name);
+		else
+			own[own_count++] = *rows[i];
+	put_flags(out, "Options", own, own_count, width);
+	fputs("\nSettings, which 'swarm update --help' explains:\n  ", out);
+	put_wrapped(out, buf_cstr(&later), 2, width - 1);
+}
+
 static void
 command_page(FILE *out, const struct command *c, int width)
 {
@@ -367,7 +399,10 @@ command_page(FILE *out, const struct command *c, int width)
 		*c->usage ? " " : "", c->usage, c->help);
 	if (c->aliases != NULL)
 		put_aliases(out, c);
-	put_flags(out, "Options", c->flags, c->flag_count, width);
+	if (str_eq(c->path, "init"))
+		put_init_flags(out, c, width);
+	else
+		put_flags(out, "Options", c->flags, c->flag_count, width);
 	put_values(out, c);
 }
 
