@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/group_name.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
@@ -34,8 +35,9 @@ static const char *
 promotion(const struct search *s, const struct volume_object *o,
 	  const struct standby_group *g, const struct node_object *standby)
 {
-	const char *command = arena_printf(s->a, "swarm volume promote %s",
-					   shell_word_show(s->a, o->name));
+	const char *name = shell_word_show(s->a, group_name(g, o));
+	const char *command =
+		arena_printf(s->a, "swarm volume promote %s", name);
 
 	for (uint32_t i = 0; i < g->volumes.count; i++)
 		if (takeover_may_leave_writer(s->homes, g->volumes.v[i],
@@ -43,8 +45,7 @@ promotion(const struct search *s, const struct volume_object *o,
 			return arena_printf(
 				s->a,
 				", power off %s and run: %s --accept data:%s",
-				node_name(g->cargo.from), command,
-				shell_word_show(s->a, o->name));
+				node_name(g->cargo.from), command, name);
 	return arena_printf(s->a, ": %s", command);
 }
 
