@@ -10,6 +10,7 @@
 #include "core/codec/strings.h"
 #include "core/manager/homes/foreign.h"
 #include "core/manager/homes/together.h"
+#include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 
 /* Compose refuses a missing volume. Docker's stacks create it, and their users
@@ -69,16 +70,47 @@ check_docker(struct stack_work *w, struct homes_view *v,
 		stack_problem(w, OBJECT_SERVICE, s->spec.name, 409, "%s", why);
 }
 
+static bool
+has_same_ties(const struct service *old, const struct service *s)
+{
+	const struct container_spec *x = old->spec.task.container;
+	const struct container_spec *y = s->spec.task.container;
+
+	if (x == NULL || y == NULL || x->mounts.count != y->mounts.count ||
+	    together_name(s) != NULL)
+		return false;
+	for (uint32_t i = 0; i < x->mounts.count; i++)
+		if (!model_equal(&mount_type, &x->mounts.v[i], &y->mounts.v[i]))
+			return false;
+	return true;
+}
+
+/* A user who adds replicas expects them to spread over the hosts. */
+static bool
+becomes_replicated(const struct homes_view *v, const struct service *old,
+		   const struct service *s)
+{
+	return state_count(v->state, OBJECT_NODE) > 1 &&
+	       mode_of(&s->spec) == MODE_REPLICATED &&
+	       service_replicas(&s->spec) > 1 &&
+	       (old == NULL || service_replicas(&old->spec) <= 1);
+}
+
 /* The short form names a shared volume only once. A group by label is repeated,
- * because a later change may keep its members apart. */
+ * because a later change may keep its members apart. A dry run lists only what
+ * changes. */
 static void
 add_ties(struct stack_work *w, struct homes_view *v, const struct service *s)
 {
-	if (!w->c->r->params.shared_ties)
+	const struct params *p = &w->c->r->params;
+	const struct service *old =
+		state_named(w->c->env->state, OBJECT_SERVICE, s->spec.name);
+
+	if (becomes_replicated(v, old, s) ||
+	    (!p->shared_ties &&
+	     !(p->dry_run && old != NULL && has_same_ties(old, s))))
 		control_ties(v, s, w->c->a, &w->ties);
-	else if (together_name(s) != NULL ||
-		 state_named(w->c->env->state, OBJECT_SERVICE, s->spec.name) ==
-			 NULL)
+	else if (p->shared_ties && (together_name(s) != NULL || old == NULL))
 		control_shared_ties(v, s, w->c->a, &w->ties);
 }
 

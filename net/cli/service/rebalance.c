@@ -4,6 +4,7 @@
  */
 #include <jansson.h>
 
+#include "core/base/str.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/service/flags.h"
@@ -65,6 +66,26 @@ ask_moves(struct cli *cli, const char *id, bool dry_run, json_t **ret,
 	return rc;
 }
 
+/* The ties only explain the result, so a failure to get them is ignored. */
+static void
+put_nothing_to_move(struct cli *cli, const char *id, const char *name)
+{
+	struct arena *a = &cli->arena;
+	json_auto_t *ties = NULL;
+	struct err ignored;
+
+	fprintf(cli->out, "%s: nothing to move\n", cli_clean(a, name));
+	(void)fflush(cli->out);
+	(void)cli_get(cli,
+		      arena_printf(a, "/services/%s/ties", cli_escape(cli, id)),
+		      &ties, &ignored);
+	for (size_t i = 0; i < json_array_size(ties); i++)
+		fprintf(cli->err, "%s\n",
+			cli_clean(a, str_or(json_string_value(
+						    json_array_get(ties, i)),
+					    "")));
+}
+
 static int
 cmd_service_rebalance(struct cli *cli, const struct parsed *p)
 {
@@ -86,7 +107,7 @@ cmd_service_rebalance(struct cli *cli, const struct parsed *p)
 	if (rc != 0)
 		return cli_fail_err(cli, &e);
 	if (json_array_size(tree_get(answer, "Moves")) == 0) {
-		fprintf(cli->out, "%s: nothing to move\n", cli_clean(a, name));
+		put_nothing_to_move(cli, id, name);
 		rc = CLI_OK;
 	} else if (dry_run) {
 		rc = put_moves(cli, tree_get(answer, "Moves"), name);
