@@ -298,6 +298,16 @@ check_not_gone(const struct project *p, const struct bind *b)
 	return 0;
 }
 
+/* Returns whether Compose would create the missing path, as a directory. A path
+ * outside of the project, or one that the stack has used, may exist on a node.
+ */
+static bool
+is_created(const struct bind *b)
+{
+	return home_contains(b) && b->former == NULL && b->m->bind != NULL &&
+	       b->m->bind->create_mountpoint;
+}
+
 /* An empty directory on one host would tie a protected service to that host. */
 static bool
 travels_empty(const struct project *p, const struct bind *b)
@@ -308,8 +318,9 @@ travels_empty(const struct project *p, const struct bind *b)
 	    sight >= SIGHT_FILLED)
 		return false;
 	return binds_has_travelled(p, b, AS_EMPTY) ||
-	       (sight == SIGHT_EMPTY && p->level >= PROTECT_ON &&
-		!p->site.copies_folders && !binds_runs_with_folder(b));
+	       ((sight == SIGHT_EMPTY || is_created(b)) &&
+		p->level >= PROTECT_ON && !p->site.copies_folders &&
+		!binds_runs_with_folder(b));
 }
 
 /* A mount that has become a parcel loses its type. */
