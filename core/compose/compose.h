@@ -11,6 +11,10 @@
 #include "core/protocol/stack.h"
 #include "core/compose/site.h"
 
+/* The loader gives it to a scheduled job that extends a service of its own
+ * file. It names that service. */
+#define COMPOSE_FOLLOWS_KEY "x-swarm-extends"
+
 /* The services that a stack has in the cluster. */
 struct service_list {
 	struct service *v;

@@ -3,6 +3,8 @@
 
 #include "core/base/str.h"
 #include "core/compose/load/load_impl.h"
+#include "core/compose/value.h"
+#include "core/model/schedule.h"
 
 /* A service whose base is being looked for. */
 struct chain {
@@ -39,6 +41,94 @@ other_file(struct loader *l, const struct source *s, const struct doc *file,
 	return 0;
 }
 
+/* ---- a scheduled job that extends a server ------------------------------- */
+
+static bool
+has_schedule(const struct doc *service)
+{
+	const struct doc *labels =
+		doc_get(doc_get(service, "deploy"), "labels");
+
+	for (uint32_t i = 0; labels != NULL && i < labels->count; i++)
+		if (labels->kind == DOC_MAP
+			    ? str_eq(labels->v[i].key, LABEL_SCHEDULE)
+			    : str_starts(str_or(labels->v[i].text, ""),
+					 LABEL_SCHEDULE "="))
+			return true;
+	return false;
+}
+
+static bool
+is_job(const struct doc *service)
+{
+	return str_ends(
+		str_or(scalar_text(doc_get(doc_get(service, "deploy"), "mode")),
+		       ""),
+		"-job");
+}
+
+static void
+drop_all(struct doc *map, const char *const *keys, size_t count)
+{
+	for (size_t i = 0; map != NULL && map->kind == DOC_MAP && i < count;
+	     i++)
+		doc_drop(map, keys[i]);
+}
+
+/* Returns a copy without the keys that let a server receive requests, keep it
+ * running, or must be unique. Labels may ask another proxy for routes. */
+static struct doc *
+without_server_keys(struct loader *l, const struct doc *server)
+{
+	static const char *const own[] = {
+		"container_name", "develop",	"expose",      "healthcheck",
+		"labels",	  "label_file", "mac_address", "ports",
+		"post_start",	  "pre_stop",	"restart",     "scale",
+		"x-ports",	  "x-routes",
+	};
+	static const char *const of_deploy[] = {
+		"endpoint_mode", "labels",	   "mode",
+		"replicas",	 "restart_policy", "rollback_config",
+		"update_config",
+	};
+	static const char *const of_network[] = { "aliases", "ipv4_address",
+						  "ipv6_address",
+						  "mac_address" };
+	struct doc *ret = arena_alloc(l->a, sizeof(*ret)), *networks;
+
+	doc_copy(server, l->a, ret);
+	drop_all(ret, own, ARRAY_LEN(own));
+	drop_all(doc_get(ret, "deploy"), of_deploy, ARRAY_LEN(of_deploy));
+	networks = doc_get(ret, "networks");
+	for (uint32_t i = 0; networks != NULL && i < networks->count; i++)
+		drop_all(&networks->v[i], of_network, ARRAY_LEN(of_network));
+	return ret;
+}
+
+static void
+put_text(struct loader *l, struct doc *map, const char *key, const char *text)
+{
+	doc_put(map,
+		&(struct doc){ DOC_STRING, .text = text, .key = key,
+			       .file = map->file, .line = map->line },
+		l->a);
+}
+
+/* follows is the server's name, if it is in the job's own file. */
+static int
+derive_job(struct loader *l, const struct doc *server, struct doc *job,
+	   const char *follows)
+{
+	if (doc_get(doc_get(job, "deploy"), "mode") == NULL)
+		put_text(l, doc_get(job, "deploy"), "mode", "replicated-job");
+	if (follows != NULL)
+		put_text(l, job, COMPOSE_FOLLOWS_KEY, follows);
+	return load_put_over(l, "services", without_server_keys(l, server),
+			     job);
+}
+
+/* ---- all services -------------------------------------------------------- */
+
 /* Replaces "extends" of a service with what it means. The recursion is limited
  * by LOAD_DEPTH_MAX. */
 static int
@@ -47,6 +137,7 @@ extend(struct loader *l, const struct source *s, struct doc *services,
 {
 	const struct doc *how = doc_get(service, "extends");
 	const struct doc *file = doc_get(how, "file"), *name = how;
+	const bool is_in_same_file = file == NULL || file->kind == DOC_NULL;
 	struct chain chain = { up, service };
 	struct source other = *s;
 	struct doc *base;
@@ -62,8 +153,7 @@ extend(struct loader *l, const struct source *s, struct doc *services,
 		if (up->service == service || ++depth == LOAD_DEPTH_MAX)
 			return fail(l, service,
 				    "the services extend each other", "");
-	if (file != NULL && file->kind != DOC_NULL &&
-	    other_file(l, s, file, &other, &services) < 0)
+	if (!is_in_same_file && other_file(l, s, file, &other, &services) < 0)
 		return -EINVAL;
 	base = doc_get(services, name->text);
 	if (base == NULL)
@@ -71,6 +161,9 @@ extend(struct loader *l, const struct source *s, struct doc *services,
 	if (extend(l, &other, services, base, &chain) < 0)
 		return -EINVAL;
 	doc_drop(service, "extends");
+	if (has_schedule(service) && !is_job(base))
+		return derive_job(l, base, service,
+				  is_in_same_file ? base->key : NULL);
 	return load_put_over(l, "services", base, service);
 }
 

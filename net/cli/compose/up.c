@@ -156,6 +156,23 @@ pull_policy_check(const char *value, struct err *e)
 	return err_set(e, -EINVAL, "want always, missing, never or build");
 }
 
+/* A deployed scheduled job follows the service that it extends. */
+static void
+choose_followers(struct up *u)
+{
+	const struct verb *v = &u->v;
+	const struct strings all = verb_among(v, &v->active, &v->present);
+
+	u->chosen = strings_copy(&u->chosen, &v->cli->arena);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const char *base = scalar_text(doc_get(
+			verb_service(v, all.v[i]), COMPOSE_FOLLOWS_KEY));
+
+		if (base != NULL && strings_has(&u->chosen, base))
+			strings_add(&u->chosen, &v->cli->arena, all.v[i]);
+	}
+}
+
 int
 up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 	 struct strings named)
@@ -170,6 +187,8 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 	u->chosen = named.count == 0	   ? v->active
 		    : is_set(u, "no-deps") ? verb_among(v, &v->active, &named)
 					   : verb_with_needs(v, named);
+	if (!str_eq(p->command->path, "compose run"))
+		choose_followers(u);
 	v->options.builds = is_set(u, "build");
 	if (flag_exists(p, "message", FLAG_STRING))
 		v->options.message = flag_text(p, "message");
