@@ -169,7 +169,8 @@ assign(struct agent *a, const struct task *t)
 		rename_to(a, lt, t->name);
 	}
 	if (lt->task == NULL || t->desired_state > lt->task->desired_state ||
-	    (t->rescued_at != lt->task->rescued_at &&
+	    ((t->rescued_at != lt->task->rescued_at ||
+	      t->refreshed_at > lt->task->refreshed_at) &&
 	     t->desired_state == lt->task->desired_state) ||
 	    was_changed(lt, t)) {
 		local_task_set_task(lt, t);

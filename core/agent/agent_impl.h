@@ -126,7 +126,9 @@ struct local_task {
 	bool cannot_extend;	  /* see struct runner_report */
 	bool runs_hooks;	  /* see struct runner_report */
 	bool has_lease;		  /* also true if it may have a lease */
-	bool is_missing_contents; /* PREPARING: see agent_awaiting_contents() */
+	bool is_missing_contents; /* see agent_awaiting_contents() */
+	/* RUNNING: the refreshed_at of an order without an answer yet; or 0 */
+	int64_t refreshing_at;
 	/* See agent_supplied(); until the runner has answered again. */
 	char *pull_error;
 	/* PREPARING to READY: the task gets no route out of the cluster */
@@ -469,6 +471,12 @@ void kept_adopt(struct agent *a, struct local_task *lt,
 uint64_t listen_deadline(const struct local_task *lt);
 void listen_tick(struct agent *a, struct local_task *lt);
 void listen_report(const struct agent *a, struct local_task *lt);
+
+/* ---- refresh.c ---------------------------------------------------------- */
+
+void refresh_order(struct agent *a, struct local_task *lt); /* if one is due */
+/* Takes REFRESHED, and MISSING for a task that runs. */
+void refresh_report(struct local_task *lt, const struct runner_report *r);
 
 /* ---- probe.c ------------------------------------------------------------ */
 

@@ -22,6 +22,7 @@ life_enter(struct agent *a, struct local_task *lt, enum local_phase phase)
 	lt->row_dirty = true;
 	lt->drain_ms = UINT64_MAX;
 	lt->is_missing_contents = lt->lets_go = false;
+	lt->refreshing_at = 0;
 	if (phase > PHASE_PREPARING) {
 		mem_free(lt->pull_error);
 		lt->pull_error = NULL;
@@ -128,6 +129,9 @@ order_prepare(struct agent *a, struct local_task *lt, struct task *expanded)
 {
 	status_set(a, lt, TASK_PREPARING, "preparing", "");
 	life_enter(a, lt, PHASE_PREPARING);
+	lt->status_dirty |= lt->task->refreshed_at != 0;
+	lt->r.status.refreshed_at = lt->task->refreshed_at;
+	lt->r.status.refresh_err = NULL;
 	lt->r.ordered = true;
 	lt->internal = view_is_internal(a->view, lt->task);
 	if (lt->r.ports.count > 0)
@@ -300,6 +304,7 @@ life_step(struct agent *a, struct local_task *lt)
 		break;
 	case PHASE_RUNNING:
 		unnamed_rescue(a, lt);
+		refresh_order(a, lt);
 		step_running(a, lt);
 		break;
 	case PHASE_PREPARING:
@@ -534,6 +539,8 @@ missing(struct agent *a, struct local_task *lt, const struct runner_report *r)
 	const char *host = a->description->hostname;
 	struct err e;
 
+	if (lt->r.phase == PHASE_RUNNING)
+		refresh_report(lt, r);
 	if (lt->r.phase != PHASE_PREPARING)
 		return;
 	lt->is_missing_contents =
@@ -573,7 +580,9 @@ agent_supplied(struct agent *a, const char *task_id, const char *pull_error,
 		return;
 	mem_free(lt->pull_error);
 	lt->pull_error = mem_strdup(pull_error);
-	life_enter(a, lt, PHASE_NEW);
+	lt->is_missing_contents = false;
+	if (lt->r.phase == PHASE_PREPARING)
+		life_enter(a, lt, PHASE_NEW);
 	life_step(a, lt);
 }
 
@@ -693,6 +702,9 @@ life_report(struct agent *a, struct local_task *lt,
 		break;
 	case RUNNER_LISTENS:
 		listen_report(a, lt);
+		break;
+	case RUNNER_REFRESHED:
+		refresh_report(lt, r);
 		break;
 	case RUNNER_FROZEN:
 		freeze_report(a, lt, r);

@@ -6,7 +6,7 @@
 
 /* clang-format off */
 NAMES(runner_verb, "prepare", "start", "probe", "stop", "remove", "freeze",
-      "drop", "record", "lease", "keep", "look", "listen");
+      "drop", "record", "lease", "keep", "look", "listen", "refresh");
 
 #define THIS struct runner_order
 TYPE(runner_order, "RunnerOrder",

@@ -12,6 +12,8 @@
  *                                          time; an old one does not answer)
  *   LOOK    -> UNUSED                     (only if it has no TCP connection)
  *   LISTEN  -> LISTENS                    (only if it listens on a TCP port)
+ *   REFRESH -> REFRESHED | MISSING        (updates its project files while it
+ *                                          runs; no answer after REMOVE)
  *   STOP    -> EXITED                     (signal, grace, SIGKILL; immediately
  *                                          if the task is not running)
  *   REMOVE  -> REMOVED | FAILED           (stops it if necessary; frees mounts,
@@ -29,8 +31,9 @@
  * that the task wants (task_id NULL: the routing mesh) is not available. The
  * container is not touched.
  *
- * After MISSING, the runner has forgotten the task: the host does not have its
- * secrets, configs or image. The node gets them (core/node/supply/supply.h).
+ * MISSING means that the host does not have the task's secrets, configs or
+ * image. The node gets them (core/node/supply/supply.h). If it answers PREPARE,
+ * the runner has forgotten the task.
  *
  * WAITS arrives between PREPARE and PREPARED if the host is temporarily short
  * of a resource.
@@ -60,6 +63,7 @@ enum runner_verb {
 	RUNNER_KEEP,
 	RUNNER_LOOK,
 	RUNNER_LISTEN,
+	RUNNER_REFRESH,
 };
 
 #define LEASE_ENDLESS UINT64_MAX
@@ -77,8 +81,9 @@ enum runner_verb {
 #define LEASE_EXTEND_AGAIN_MS 250
 
 struct runner_order {
-	/* PREPARE: the task with its templates expanded. Not in the field
-	 * table, so a copy of the order must take its own reference. */
+	/* PREPARE: the task with its templates expanded. REFRESH: the task. Not
+	 * in the field table, so a copy of the order must take its own
+	 * reference. */
 	const struct task *task;
 	/* in the field table */
 	int verb; /* enum runner_verb */
@@ -179,6 +184,7 @@ enum runner_event {
 	RUNNER_UNUSED,
 	RUNNER_LISTENS,
 	RUNNER_HOOKS_ENDED, /* those of post_start, successfully */
+	RUNNER_REFRESHED, /* with err or conflict if the files are not there */
 };
 
 enum runner_phase {

@@ -91,6 +91,8 @@ struct compose_input {
 	 * incomplete. */
 	struct strings selected;
 	bool declared_jobs_only; /* never infer a job from a service's name */
+	/* Except for these services, which are jobs in a preview's source. */
+	struct strings source_jobs;
 	/* Returns whether volumes of a stack exist. May be NULL. */
 	bool (*has_volumes)(void *ctx, const char *stack);
 	/* Fills ret, in a. NULL: bind mounts stay as they are written. */

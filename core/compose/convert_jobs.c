@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/convert_impl.h"
 #include "core/model/naming.h"
 
@@ -99,7 +100,8 @@ convert_migrations(struct convert *c)
 		struct stack_service *x = &c->stack->services.v[i];
 
 		if ((!c->in->declared_jobs_only ||
-		     is_deployed_job(c, &x->spec)) &&
+		     is_deployed_job(c, &x->spec) ||
+		     strings_has(&c->in->source_jobs, p.d->key)) &&
 		    is_migration(p.d, &x->spec))
 			declare(c, &p, x);
 	}

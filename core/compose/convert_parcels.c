@@ -293,6 +293,12 @@ binds_add(struct project *p, const struct bind *b, enum delivery how,
 			"sockets, pipes and devices are not copied, such "
 			"as %s%s",
 			b->shown, files->skipped);
+	*array_push(&p->c->stack->bundles, p->c->a) = (struct stack_bundle){
+		name, b->shown,
+		files->files.count > 0 &&
+			files->files.v[0].kind != PARCEL_FOLDER,
+		files->image != NULL ? files->added : (struct strings){ 0 }
+	};
 	*array_push(&p->parcels, p->c->a) =
 		(struct packed){ name, files->image };
 	(void)binds_attach(p, b, how);

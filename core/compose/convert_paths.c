@@ -3,8 +3,9 @@
  * that a service writes to is a volume (core/model/stack/protect.h).
  *
  * The leader carries the data between a folder and its volume only while a
- * deployed service mounts it (core/point/carry.c), and never a single file. All
- * other paths therefore keep the form that has their data.
+ * deployed service mounts it (core/point/carry.c). A single file can be
+ * uploaded from its own host. All other paths keep the form that has their
+ * data.
  */
 #include <string.h>
 #include <errno.h>
@@ -159,6 +160,48 @@ stays(const struct project *p, const struct tree *t, const char *why)
 	return false;
 }
 
+static bool
+may_have_written(const struct project *p, const struct tree *t,
+		 int64_t mtime_ns)
+{
+	for (uint32_t i = 0; i < p->site.deployed.count; i++) {
+		const struct service *s = &p->site.deployed.v[i];
+
+		if (s->stopped_at == 0 && mtime_ns >= s->head.updated_at &&
+		    home_is_mounted(&s->spec, t->folder, true, p->c->a))
+			return true;
+	}
+	return false;
+}
+
+/* A client on the file's host reads the very file that the services use, so its
+ * upload is the migration. net/cli/stack/moved_files.h notices a later write.
+ */
+static bool
+may_upload_file(const struct project *p, const struct tree *t)
+{
+	const struct site_folder *f = home_folder_at(p, t->folder);
+	const struct site_filter filter = { .is_exact = true };
+	struct parcel file;
+	struct err why;
+
+	if (f == NULL || !str_eq(f->node_id, p->site.node_id) ||
+	    !str_eq(t->folder, t->top.path) || t->volume != NULL)
+		return stays(p, t,
+			     "it is a single file that is in use: add :ro, or "
+			     "mount its directory");
+	if (p->site.gather(p->site.ctx, t->top.path, &filter, &file, &why) < 0)
+		return stays(p, t, why.msg);
+	if (file.is_large)
+		return stays(p, t,
+			     "it is a single file of more than 500 kB that is "
+			     "in use: mount its directory");
+	return !may_have_written(p, t, file.files.v[0].mtime_ns) ||
+	       stays(p, t,
+		     "it has changed while it was in use: stop its services, "
+		     "and deploy again");
+}
+
 /* If its files cannot be sent, only a user's change of the level ends the use
  * of a folder. */
 static bool
@@ -173,9 +216,7 @@ may_begin(const struct project *p, const struct tree *t)
 	    p->site.copies_folders)
 		return false;
 	if (t->runs_as_folder && t->kind == PATH_FILE)
-		return stays(p, t,
-			     "it is a single file that is in use: add :ro, or "
-			     "mount its directory");
+		return may_upload_file(p, t);
 	if (sight != SIGHT_FILLED ||
 	    (str_empty(p->site.node_id) && !t->runs_as_folder) ||
 	    (t->runs_as_folder && p->level != p->deployed_level))
@@ -224,9 +265,10 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	struct volume_options *o = arena_alloc(c->a, sizeof(*o));
 	struct bind whole = t->top;
 	const struct site_folder *f = t->volume ?: volume_named(p, name);
+	const bool is_carried = t->runs_as_folder && t->kind == PATH_FOLDER;
 	const struct seeding seeding = { &whole, name, f,
-					 f != NULL && !t->runs_as_folder,
-					 t->folder };
+					 f != NULL && !is_carried,
+					 is_carried ? t->folder : NULL };
 	struct err why;
 	int r;
 
@@ -239,7 +281,7 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 				.read_only = b->m->read_only, .volume = o };
 	whole.s = b->s;
 	whole.m = b->m;
-	if (f == NULL && !t->runs_as_folder && !t->runs_as_volume)
+	if (f == NULL && !is_carried && !t->runs_as_volume)
 		convert_notice(c, &whole.place,
 			       "%s is stored in the cluster, as volume %s",
 			       whole.shown, name);
@@ -249,6 +291,8 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	r = seeds_deliver(p, &seeding, &why);
 	if (r == 0 || r == -EPERM)
 		return r;
+	if (t->runs_as_folder && !is_carried)
+		return binds_refuse(p, &whole, why.msg);
 	if (r != -EEXIST && !t->runs_as_folder && !p->site.may_skip_files &&
 	    (t->volume == NULL || r == -EIO || binds_have_seed(p, &whole)))
 		return binds_refuse(p, &whole, why.msg);

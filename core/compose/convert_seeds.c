@@ -14,6 +14,7 @@
 
 #define QUESTION_BYTES (2U << 20) /* a request has at most 4 MB, as base64 */
 #define FILE_BYTES 100		  /* of a packed file without its path */
+#define ADDED_MAX 10		  /* files in the request */
 #define NAMED_MAX 3		  /* files in a message */
 
 struct seed_work {
@@ -524,6 +525,7 @@ check_merge(struct seed_work *w)
 			return report_conflicts(w, &conflicts, is_resolved);
 	}
 	note_merge(w, &m);
+	w->files.added = merge_additions(&m, ADDED_MAX, w->a);
 	report_steps(w, &m);
 	return 0;
 }

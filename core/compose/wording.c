@@ -26,6 +26,7 @@ static const struct kv read_keys[] = {
 	{ CONTAINER "Healthcheck.Test", "healthcheck.test" },
 	{ CONTAINER "HostConfig.Devices", "devices" },
 	{ CONTAINER "Labels[" LABEL_CONTAINER_NAME "]", "container_name" },
+	{ FIELD_FILES, "files" },
 	{ TASK "Networks", "networks" },
 	{ TASK "RestartPolicy.Condition", "restart" },
 	{ "Mode.Replicated.Replicas", "deploy.replicas" },

@@ -310,7 +310,8 @@ files_conflict(const struct trial *t, const struct subject *x)
 		const struct task *k = &x->tasks.v[i];
 
 		if (!str_empty(k->status.conflict) &&
-		    k->head.created_at >= t->e->changed_at &&
+		    (k->head.created_at >= t->e->changed_at ||
+		     k->status.refreshed_at >= t->e->changed_at) &&
 		    has_new_seed(x->s))
 			return arena_printf(
 				t->a,
@@ -320,6 +321,40 @@ files_conflict(const struct trial *t, const struct subject *x)
 				k->status.conflict);
 	}
 	return NULL;
+}
+
+/* Returns why a running task has older files than its spec, or NULL. */
+static const char *
+refresh_failure(const struct trial *t, const struct subject *x)
+{
+	for (uint32_t i = 0; i < x->tasks.count; i++) {
+		const struct task *k = &x->tasks.v[i];
+
+		if (task_is_wanted(k) && k->status.state == TASK_RUNNING &&
+		    k->status.refreshed_at == k->refreshed_at &&
+		    !str_empty(k->status.refresh_err))
+			return arena_printf(
+				t->a,
+				"its project files could not be updated while "
+				"it runs: %s; to replace its containers, "
+				"deploy again without --no-recreate",
+				k->status.refresh_err);
+	}
+	return NULL;
+}
+
+static bool
+awaits_files(const struct subject *x)
+{
+	for (uint32_t i = 0; i < x->tasks.count; i++) {
+		const struct task *k = &x->tasks.v[i];
+
+		if (task_is_wanted(k) && k->status.state == TASK_RUNNING &&
+		    !k->status.lost &&
+		    k->status.refreshed_at != k->refreshed_at)
+			return true;
+	}
+	return false;
 }
 
 static enum condition
@@ -355,9 +390,13 @@ condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 	} else if (state == PROGRESS_WAITS) {
 		x->why = lost_dependency(t, x);
 	}
-	x->why = x->why ?: files_conflict(t, x);
+	x->why = x->why ?: files_conflict(t, x) ?: refresh_failure(t, x);
 	if (x->why != NULL)
 		return CONDITION_FAILED;
+	if (awaits_files(x)) {
+		wake_in(t, LOOK_MS);
+		return CONDITION_STARTING;
+	}
 	if (state == PROGRESS_WAITS)
 		return c->progress.stable_since != 0 ? CONDITION_VERIFYING
 						     : CONDITION_STARTING;

@@ -445,6 +445,7 @@ service_step(struct controllers *m, struct plan *p, struct watched *w)
 	if (k.s->job != NULL)
 		tasks = job_skip_done(&k, tasks);
 	allocator_add_routes(&k, tasks);
+	refresh_tasks(&k, tasks);
 	slots_build(&k.slots, p, tasks, k.s);
 	hostnames_store(&k);
 	awaits_rescue = rescue_slots(&k);

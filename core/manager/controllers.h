@@ -118,6 +118,8 @@ uint64_t controllers_outdated(const struct state *s, const struct service *next,
 /* Returns whether t is one of them. */
 bool controllers_replaces(const struct state *state, const struct service *s,
 			  const struct task *t);
+/* Returns whether a task of s gets new project files while it keeps running. */
+bool controllers_refresh(const struct state *state, const struct service *s);
 
 /* Returns whether an update leaves t alone. Like task_is_current(), but also
  * true if only the placement has changed and t's node satisfies the new

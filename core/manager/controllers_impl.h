@@ -449,6 +449,10 @@ bool controllers_adds_routes(const struct state *state, const struct service *s,
 			     const struct task *t);
 /* allocator/routes.c: gives those ports to such tasks. */
 void allocator_add_routes(struct work *k, struct task_span tasks);
+/* update/refresh.c: the same for the new files of a project. */
+bool refresh_is_due(const struct state *state, const struct service *s,
+		    const struct task *t);
+void refresh_tasks(struct work *k, struct task_span tasks);
 /* Attaches the node to the networks of t. There must be a free
  * address. */
 void allocator_attach(struct controllers *m, struct plan *p,

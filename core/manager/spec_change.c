@@ -39,6 +39,7 @@ spec_change_put(struct service *s, const struct service_spec *spec,
 
 	model_copy(&service_spec_type, spec, a, &s->spec);
 	s->spec_version = version;
+	s->refreshable = (struct strings){ 0 };
 	begin_run(s);
 	if (endpoint_uses_ingress(spec->endpoint, &spec->task))
 		return;

@@ -184,6 +184,10 @@ struct service {
 	bool is_step;
 	bool has_implied_policy;	/* internal; see struct stack_service */
 	struct strings ignored_depends; /* internal: until the spec changes */
+	/* internal, until the spec changes: the contents of file bundles that
+	 * a running task exchanges in place; see core/manager/update/refresh.c
+	 */
+	struct strings refreshable;
 	const char *origin; /* as in struct stack, at its last change */
 	/* internal: the grace period that a user gave the tasks which existed
 	 * at that time */
@@ -277,6 +281,10 @@ struct task_status {
 	int64_t listened_at;  /* 0: not seen yet; see core/agent/listen.c */
 	/* When a process of the running task was last killed for memory. */
 	int64_t oom_at;
+	/* The task's refreshed_at that the node has last acted on, and why the
+	 * files have not arrived. */
+	int64_t refreshed_at;
+	const char *refresh_err;
 };
 
 /* A task's attachment to a network. They have the order of the spec, with the
@@ -378,6 +386,8 @@ struct task {
 	bool is_restart;	   /* the task that it replaced had exited */
 	int64_t running_at;	   /* by the worker's clock; 0: it never ran */
 	int64_t routed_at; /* when it last got new routes while it ran; or 0 */
+	/* When its spec last got new file bundles while it ran; or 0. */
+	int64_t refreshed_at;
 	/* delay before it runs; 0: use the policy's */
 	int64_t restart_delay_ns;
 	/* An update stopped a running task for this one, which therefore counts

@@ -78,3 +78,62 @@ secret_data_is_files_image(const char *name)
 	return str_starts(name, FILES_REPOSITORY) ||
 	       strstr(name, "/" FILES_REPOSITORY) != NULL;
 }
+
+static bool
+same_but_images(const struct kvs *x, const struct kvs *y)
+{
+	for (uint32_t i = 0; i < x->count; i++) {
+		const char *other = kvs_get(y, x->v[i].key);
+
+		if (other == NULL ||
+		    (!str_eq(x->v[i].key, LABEL_FILES) &&
+		     !str_eq(str_or(x->v[i].value, ""), other)))
+			return false;
+	}
+	return x->count == y->count;
+}
+
+static bool
+same_but_content(const struct content_ref *x, const struct content_ref *y)
+{
+	struct content_ref refs[] = { *x, *y };
+	struct container_spec one = { .secrets = { &refs[0], 1 } };
+	struct container_spec other = { .secrets = { &refs[1], 1 } };
+
+	refs[0].content = y->content;
+	return model_equal(&task_spec_type,
+			   &(struct task_spec){ .container = &one },
+			   &(struct task_spec){ .container = &other });
+}
+
+bool
+secret_data_only_bundles_differ(const struct task_spec *from,
+				const struct task_spec *to,
+				const struct strings *contents)
+{
+	const struct container_spec *was = from->container, *is = to->container;
+	struct task_spec task = *from;
+	struct container_spec rest;
+	bool differs = false;
+
+	if (was == NULL || is == NULL || contents->count == 0 ||
+	    was->secrets.count != is->secrets.count ||
+	    !same_but_images(&was->labels, &is->labels))
+		return false;
+	for (uint32_t i = 0; i < was->secrets.count; i++) {
+		const struct content_ref *x = &was->secrets.v[i];
+		const bool is_same =
+			str_eq(x->content, is->secrets.v[i].content);
+
+		if (!same_but_content(x, &is->secrets.v[i]) ||
+		    (!is_same &&
+		     !strings_has(contents, str_or(x->content, ""))))
+			return false;
+		differs |= !is_same;
+	}
+	rest = *was;
+	rest.secrets = is->secrets;
+	rest.labels = is->labels;
+	task.container = &rest;
+	return differs && model_equal(&task_spec_type, &task, to);
+}

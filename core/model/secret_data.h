@@ -38,4 +38,10 @@ struct strings secret_data_images(const struct container_spec *c,
 /* Also true for the name under which a node stores a deployer's upload. */
 bool secret_data_is_files_image(const char *name);
 
+/* Returns whether the specs differ in nothing but file bundles, whose contents
+ * in from are all among these IDs. */
+bool secret_data_only_bundles_differ(const struct task_spec *from,
+				     const struct task_spec *to,
+				     const struct strings *contents);
+
 #endif

@@ -27,6 +27,8 @@ TYPE(stack_change, "Change",
 	LIST(fields, "Fields", 5, OMIT, stack_field),
 	U64(tasks, "Tasks", 6, 0),
 	STRINGS(replaced, "Replaced", 7, OMIT),
+	BOOL(is_refreshed, "Refreshed", 109, OMIT),
+	STRING(path, "Path", 110, OMIT),
 	BOOL(runs, "Runs", 8, 0));
 #undef THIS
 

@@ -31,6 +31,8 @@ struct stack_field {
 #define FIELD_TASKS "Tasks"
 #define FIELD_RUN "Run"
 #define FIELD_UPDATE_STATE "UpdateStatus.State"
+/* Of a service that gets other project files. "to" names their mounts. */
+#define FIELD_FILES "Files"
 
 struct stack_change {
 	const char *type; /* "service", "network", "secret", "config" */
@@ -40,6 +42,11 @@ struct stack_change {
 	uint64_t tasks; /* that the update replaces or the removal stops */
 	struct strings replaced; /* "shop_web.1": the first of these tasks */
 	bool runs;		 /* it is a job, and a run of it begins */
+	bool is_refreshed;	 /* its tasks get new files, and keep running */
+	/* If the secret is a file bundle: the path that the user knows, such as
+	 * "./conf". Each field is then a file, and its "to" says what happens
+	 * to it. */
+	const char *path;
 };
 struct stack_changes {
 	struct stack_change *v;

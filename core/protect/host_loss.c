@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/homes/gather.h"
+#include "core/manager/homes/group_name.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/scheduler/image_gc.h"
@@ -132,11 +133,11 @@ fate_with_standby(struct homes_view *v, const struct standby_group *g,
 			  !standbys_lease_is_futile(v, g, l.n);
 	if (takeover_choose(v, g, TAKEOVER_BY_LABEL, l.n, &why).n == NULL ||
 	    loss_ns(v, g, &l) > g->wants.max_loss_ns)
-		how = arena_printf(a,
-				   "when you run \"swarm volume promote %s\"",
-				   shell_word_show(a, g->volumes.v[0]->name));
+		how = arena_printf(
+			a, "when you run \"swarm volume promote %s\"",
+			shell_word_show(a, group_name(g, g->volumes.v[0])));
 	return arena_printf(a, "fails over %s; may lose %s%s%.400s", how,
-			    loss_text(v, g, &l),
+			    to->hides_ages ? "writes" : loss_text(v, g, &l),
 			    l.status.err != NULL ? "; syncs are failing: " : "",
 			    str_or(l.status.err, ""));
 }

@@ -37,6 +37,11 @@ struct summary {
 	struct former_images former_images;
 	struct strings withdrawn_images;
 	struct gather_shown *gather;
+	/* For each list of sentences, by its name in the API: a hash that
+	 * changes with it, but not with the ages in it. */
+	struct kvs digests;
+	bool hides_ages;     /* internal: while those are computed */
+	struct strings jobs; /* of a preview's source, by their short names */
 };
 
 void summary_request(struct control *c);

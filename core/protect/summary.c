@@ -1,6 +1,9 @@
 /* summary.c - GET /stacks/NAME/risks: what a failure would lose, in sentences.
  */
+#include <string.h>
+
 #include "core/access/access.h"
+#include "core/base/hash.h"
 #include "core/api/rights/rights.h"
 #include "core/api/rights/tags.h"
 #include "core/api/volume/volume.h"
@@ -50,6 +53,8 @@ LOCAL_TYPE(summary, "StackRisks",
 	BOOL(passes_compose_mode, "ComposeMode", 142, OMIT),
 	STRINGS(withdrawn_images, "WithdrawnImages", 143, OMIT),
 	STRINGS(open_ports, "OpenToTheInternet", 106, OMIT),
+	KVS(digests, "Digests", 109, OMIT),
+	STRINGS(jobs, "SourceJobs", 110, OMIT),
 	BOOL(is_pending, "Pending", 7, 0));
 #undef THIS
 /* clang-format on */
@@ -151,8 +156,14 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 	if (!has_data)
 		return "swarm rollback";
 	if (p == NULL)
-		return "swarm rollback (data is not restored, because there is "
-		       "no earlier restore point)";
+		return take_list(v->state, stack, a).count > 0
+			       ? "swarm rollback (data is not restored, "
+				 "because "
+				 "no restore point belongs to the previous "
+				 "revision; others: swarm stack point ls)"
+			       : "swarm rollback (data is not restored, "
+				 "because "
+				 "there is no earlier restore point)";
 	for (uint32_t i = 0; why == NULL && i < p->snapshots.count; i++)
 		why = data_trouble(v, &p->snapshots.v[i]);
 	return why == NULL
@@ -254,7 +265,11 @@ add_backups(struct homes_view *v, struct volumes data, struct summary *to)
 				a,
 				"\"swarm init --restore\" restores the latest "
 				"backup (%s old)",
-				summary_span(v->now.wall_ns - x.oldest_at, a)));
+				summary_span(to->hides_ages
+						     ? 0
+						     : v->now.wall_ns -
+							       x.oldest_at,
+					     a)));
 	}
 	if (str_starts(str_or(t->repository, ""), "/"))
 		strings_add(&to->all_hosts, a,
@@ -338,6 +353,33 @@ describe(struct homes_view *v, struct summary *to)
 }
 
 static void
+add_digests(struct homes_view *v, struct summary *to)
+{
+	struct summary x = { to->stack, to->level, .hides_ages = true };
+	const struct {
+		const char *name;
+		const struct strings *lines;
+	} rows[] = {
+		{ "IfHostDies", &x.host },
+		{ "IfVersionIsBad", &x.version },
+		{ "IfAllHostsAreLost", &x.all_hosts },
+		{ "OpenToTheInternet", &x.open_ports },
+	};
+
+	describe(v, &x);
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const struct strings *lines = rows[i].lines;
+		uint64_t h = HASH_BEGIN;
+
+		for (uint32_t k = 0; k < lines->count; k++)
+			h = hash_add(h, lines->v[k], strlen(lines->v[k]) + 1);
+		to->digests = kvs_with(&to->digests, &v->arena, rows[i].name,
+				       arena_printf(&v->arena, "%016llx",
+						    (unsigned long long)h));
+	}
+}
+
+static void
 plan_gathering(struct control *c, struct homes_view *v, struct summary *to)
 {
 	const struct gathering g = gather_plan(v, to->stack);
@@ -413,6 +455,15 @@ list_images(struct control *c, struct summary *to)
 	}
 }
 
+/* A deployer's preview must have the same jobs as its source. */
+static void
+list_jobs(struct control *c, const char *source, struct summary *to)
+{
+	tags_each (struct service, s, c->env->state, SERVICES_OF_STACK, source)
+		if (mode_of(&s->spec) == MODE_REPLICATED_JOB)
+			strings_add(&to->jobs, c->a, summary_short_name(s));
+}
+
 /* A stack without services has only its level. */
 void
 summary_request(struct control *c)
@@ -433,6 +484,10 @@ summary_request(struct control *c)
 		plan_gathering(c, &v, &s);
 	else if (controllers_has_stack(v.state, s.stack))
 		describe(&v, &s);
+	if (s.host.count > 0)
+		add_digests(&v, &s);
+	if (!str_eq(asked, s.stack))
+		list_jobs(c, asked, &s);
 	if (c->ret->status == 0)
 		control_reply_object(c, &summary_type, &s);
 	homes_view_end(&v, NULL);

@@ -28,6 +28,14 @@ LOCAL_TYPE(stack_service, "StackService",
 	BOOL(local_image, "LocalImage", 3, OMIT));
 #undef THIS
 
+#define THIS struct stack_bundle
+LOCAL_TYPE(stack_bundle, "StackBundle",
+	STRING(secret, "Secret", 1, 0),
+	STRING(path, "Path", 2, 0),
+	BOOL(is_file, "IsFile", 3, OMIT),
+	STRINGS(added, "Added", 4, OMIT));
+#undef THIS
+
 #define THIS struct stack
 TYPE(stack, "Stack",
 	STRING(name, "Name", 1, 0),
@@ -39,6 +47,8 @@ TYPE(stack, "Stack",
 	STRINGS(external_volumes, "ExternalVolumes", 7, OMIT),
 	STRING(origin, "Origin", 120, OMIT),
 	STRINGS(spared, "Spared", 140, OMIT),
+	LIST(bundles, "Bundles", 109, OMIT, stack_bundle),
+	BOOL(only_refreshes, "OnlyRefreshes", 110, OMIT | SINCE(RELEASE_0_8)),
 	PTR(variables, "Variables", 8, OMIT, variables));
 #undef THIS
 

@@ -81,6 +81,15 @@ struct stack_service {
 	struct strings ignored_depends; /* services that it need not wait for */
 	bool rolls_back; /* if it fails, the whole stack is rolled back */
 };
+/* What only the client knows about a secret that is a file bundle. */
+struct stack_bundle {
+	const char *secret;
+	const char *path; /* as the user knows it: "./conf" */
+	bool is_file;
+	/* The managers cannot read a large seed. If it differs from its
+	 * predecessor only by new files, these are the first of them. */
+	struct strings added;
+};
 struct stack {
 	const char *name;
 	LIST_OF(struct stack_service) services;
@@ -92,6 +101,10 @@ struct stack {
 	struct strings spared;
 	struct variables *variables; /* NULL: the client did not send them */
 	const char *origin; /* a hash of the project's directory; or NULL */
+	LIST_OF(struct stack_bundle) bundles;
+	/* The body has only file bundles. The services that use them keep their
+	 * settings and their tasks. It requires keep-services=true. */
+	bool only_refreshes;
 };
 
 /* Finds a service by its name in the file, or by its whole name; or NULL. */

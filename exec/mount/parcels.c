@@ -7,6 +7,7 @@
 #include <linux/capability.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "core/base/str.h"
 #include "exec/oci/caps.h"
@@ -115,4 +116,48 @@ parcels_copy(const struct parcel_file *f, int fd)
 	while (from >= 0 && (n = sendfile(fd, from, NULL, PIECE)) > 0)
 		;
 	return n < 0 ? -errno : 0;
+}
+
+int
+parcels_make(const char *path, const struct parcel_file *f, struct arena *a)
+{
+	own_fd int fd = -1;
+
+	if (f->kind == PARCEL_FOLDER)
+		return mkdir(path, 0700) < 0 ? -errno : 0;
+	if (f->kind == PARCEL_LINK)
+		return symlink(arena_strndup(a,
+					     f->data.len > 0
+						     ? (const char *)f->data.p
+						     : "",
+					     f->data.len),
+			       path) < 0
+			       ? -errno
+			       : 0;
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	return fd < 0 ? -errno : parcels_copy(f, fd);
+}
+
+/* The user gets only files that others cannot read: programs such as sshd want
+ * the rest to be root's. */
+struct user_ids
+parcels_file_owner(const struct parcel_file *f, struct user_ids user)
+{
+	return f->is_users && (f->mode & S_IROTH) == 0
+		       ? user
+		       : (struct user_ids){ (uint32_t)f->uid,
+					    .gid = (uint32_t)f->gid };
+}
+
+int
+parcels_set_access(const char *path, const struct parcel_file *f,
+		   struct user_ids user)
+{
+	const struct user_ids owner = parcels_file_owner(f, user);
+
+	return lchown(path, owner.uid, owner.gid) < 0 ||
+			       (f->kind != PARCEL_LINK &&
+				chmod(path, (mode_t)f->mode & 0777) < 0)
+		       ? -errno
+		       : 0;
 }

@@ -19,4 +19,25 @@ struct user_ids parcels_owner(const struct order *o, const struct parcel *p,
 /* Writes the content of f to fd. Returns 0 or -errno. */
 int parcels_copy(const struct parcel_file *f, int fd);
 
+/* These write a file of a read-only copy, and return 0 or -errno. The first
+ * fails if the path exists, also as a link. user is from parcels_owner(). */
+int parcels_make(const char *path, const struct parcel_file *f,
+		 struct arena *a);
+int parcels_set_access(const char *path, const struct parcel_file *f,
+		       struct user_ids user);
+struct user_ids parcels_file_owner(const struct parcel_file *f,
+				   struct user_ids user);
+
+struct parcels_update {
+	const struct parcel *to;
+	struct user_ids owner; /* from parcels_owner() */
+	/* Paths in the parcel that the container has other mounts on. Removing
+	 * or replacing one would unmount it there. */
+	struct strings mount_points;
+};
+/* parcels_update.c: makes the read-only copy at the descriptor top equal to a
+ * parcel, while a container reads it. Each file of a directory is replaced
+ * atomically, and only if it differs. Changes the working directory. */
+int parcels_update(const struct parcels_update *u, int top, struct err *e);
+
 #endif

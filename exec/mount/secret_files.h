@@ -40,6 +40,16 @@ int secret_files_place(const struct order *o, const char *dir,
 		       const char *label, struct arena *a,
 		       struct secret_files *ret, struct err *e);
 
+/* Returns the path in the container, or NULL if the name is invalid. */
+const char *secret_files_target(const struct content_ref *ref, bool secret,
+				struct arena *a);
+/* A small parcel has this name on a tmpfs of its own. */
+#define SECRET_FILES_TOP "files"
+/* Returns where a large parcel is. number is its index in struct secret_files.
+ */
+const char *secret_files_large(const struct order *o, uint32_t number,
+			       struct arena *a);
+
 /* secret_files_expand.c: expands a secret or config that is a template, for
  * this task. */
 int secret_files_expand(const struct order *o, const struct content *c,

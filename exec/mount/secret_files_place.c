@@ -48,9 +48,8 @@ mount_tmpfs(const char *path, unsigned long flags, const char *label,
 	return 0;
 }
 
-/* Returns the path in the container, or NULL if the name is invalid. */
-static const char *
-target_of(const struct content_ref *ref, bool secret, struct arena *a)
+const char *
+secret_files_target(const struct content_ref *ref, bool secret, struct arena *a)
 {
 	const char *name = str_or(ref->file->name, "");
 	const char *path =
@@ -96,37 +95,6 @@ write_file(const char *path, const struct content_file *f,
 
 /* ---- parcels ------------------------------------------------------------- */
 
-/* Returns 0 or -errno. Fails if the path exists, also as a link. */
-static int
-make_file(const char *path, const struct parcel_file *f, struct arena *a)
-{
-	own_fd int fd = -1;
-
-	if (f->kind == PARCEL_FOLDER)
-		return mkdir(path, 0700) < 0 ? -errno : 0;
-	if (f->kind == PARCEL_LINK)
-		return symlink(arena_strndup(a,
-					     f->data.len > 0
-						     ? (const char *)f->data.p
-						     : "",
-					     f->data.len),
-			       path) < 0
-			       ? -errno
-			       : 0;
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	return fd < 0 ? -errno : parcels_copy(f, fd);
-}
-
-/* The user gets only files that others cannot read: programs such as sshd want
- * the rest to be root's. */
-static int
-set_owner(const char *path, const struct parcel_file *f, struct user_ids user)
-{
-	if (f->is_users && (f->mode & S_IROTH) == 0)
-		return lchown(path, user.uid, user.gid);
-	return lchown(path, (uid_t)f->uid, (gid_t)f->gid);
-}
-
 static bool
 was_in_use(const char *in_use, const struct parcel_file *f)
 {
@@ -166,12 +134,10 @@ write_parcel(const struct placing *w, const char *top, const struct parcel *p,
 	for (uint32_t i = 0; i < p->files.count; i++) {
 		const struct parcel_file *f = &p->files.v[i];
 		const char *path = arena_printf(&a, "%s%s", top, f->path);
-		int r = link_file(w, path, f) ? 0 : make_file(path, f, &a);
+		const int r =
+			(link_file(w, path, f) ? 0 : parcels_make(path, f, &a))
+				?: parcels_set_access(path, f, owner);
 
-		if (r == 0 && (set_owner(path, f, owner) < 0 ||
-			       (f->kind != PARCEL_LINK &&
-				chmod(path, (mode_t)f->mode & 0777) < 0)))
-			r = -errno;
 		if (r < 0)
 			return err_set(e, r, "cannot write %s: %s", path,
 				       strerror(-r));
@@ -241,6 +207,13 @@ make_mount_points(const struct placing *w, const struct plan_volume *f)
 	}
 }
 
+const char *
+secret_files_large(const struct order *o, uint32_t number, struct arena *a)
+{
+	return arena_printf(a, "%s/containers/%s/files.%u", o->root, o->task_id,
+			    number + 1);
+}
+
 /* A parcel may contain executables, so it gets a tmpfs that allows them. A
  * large parcel is stored among the container's files. */
 static int
@@ -254,13 +227,12 @@ place_parcel(const struct placing *w, struct bytes data, struct plan_volume *f,
 	if (r < 0)
 		return r;
 	if (p.is_large) {
-		f->source = arena_printf(w->a, "%s/containers/%s/files.%u",
-					 w->o->root, w->o->task_id,
-					 w->files->count);
+		f->source = secret_files_large(w->o, w->files->count - 1, w->a);
 		r = fs_remove_tree(f->source, e); /* of an earlier start */
 	} else {
 		r = mount_tmpfs(f->source, 0, w->label, w->a, e);
-		f->source = arena_printf(w->a, "%s/files", f->source);
+		f->source =
+			arena_printf(w->a, "%s/" SECRET_FILES_TOP, f->source);
 	}
 	if (r == 0)
 		r = p.is_large ? write_large(*w, f->source, &p, e)
@@ -319,7 +291,7 @@ secret_files_place(const struct order *o, const char *dir, const char *label,
 			continue;
 		ret->count++;
 		f->source = arena_printf(a, "%s/%u", base, i);
-		f->destination = target_of(ref, secret, a);
+		f->destination = secret_files_target(ref, secret, a);
 		r = f->destination == NULL
 			    ? err_set(e, -EINVAL, "its target is not a file")
 			    : place(&w, ref, secret, f, e);

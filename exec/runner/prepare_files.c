@@ -13,8 +13,8 @@
 #include "core/model/stack/protect.h"
 #include "exec/mount/parcels.h"
 
-static int
-find_owner(struct work *w, struct user_ids *ret, struct err *e)
+int
+prepare_find_owner(struct work *w, struct user_ids *ret, struct err *e)
 {
 	return passwd_resolve_in(
 		w->root_fd,
@@ -73,7 +73,7 @@ write_seed(struct work *w, const struct mount *m, const struct content_ref *ref,
 		return 0;
 	r = allowed_to_create(w->order.policy, path, e);
 	if (r >= 0)
-		r = find_owner(w, &j.user, e);
+		r = prepare_find_owner(w, &j.user, e);
 	if (r >= 0)
 		r = secret_files_read(w->order.run, ref->content, &c, e);
 	if (r < 0)
@@ -99,7 +99,7 @@ prepare_path_volume(struct work *w, const struct mount *m, struct err *e)
 
 	if (path_volume_mounted(m) == 0)
 		return 0;
-	r = find_owner(w, &j.user, e);
+	r = prepare_find_owner(w, &j.user, e);
 	for (uint32_t i = 0; r == 0 && packed == NULL && i < c->secrets.count;
 	     i++)
 		if (c->secrets.v[i].is_seed &&
@@ -135,6 +135,22 @@ prepare_seeds(struct work *w, struct err *e)
 }
 
 int
+prepare_merge_seed(struct work *w, const struct content_ref *ref, struct err *e)
+{
+	const struct container_spec *c = w->order.spec.container;
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = &c->mounts.v[i];
+
+		if (str_eq(m->target, ref->file->name))
+			return m->type == MOUNT_BIND
+				       ? write_seed(w, m, ref, e)
+				       : prepare_path_volume(w, m, e);
+	}
+	return 0;
+}
+
+int
 prepare_contents(struct work *w, struct err *e)
 {
 	const struct container_spec *c = w->order.spec.container;
@@ -143,7 +159,7 @@ prepare_contents(struct work *w, struct err *e)
 
 	for (uint32_t i = 0; i < c->secrets.count && r == 0; i++)
 		if (c->secrets.v[i].is_parcel && user.home == NULL)
-			r = find_owner(w, &user, e);
+			r = prepare_find_owner(w, &user, e);
 	w->files.uid = user.uid;
 	w->files.gid = user.gid;
 	return r

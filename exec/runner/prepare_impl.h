@@ -4,6 +4,7 @@
 
 #include "exec/mount/secret_files.h"
 #include "exec/oci/bundle.h"
+#include "exec/oci/passwd.h"
 #include "exec/runner/prepare.h"
 
 struct work {
@@ -40,6 +41,10 @@ int prepare_path_volume(struct work *w, const struct mount *m, struct err *e);
  * second fills w->files. */
 int prepare_seeds(struct work *w, struct err *e);
 int prepare_contents(struct work *w, struct err *e);
+/* prepare_files.c, for refresh.c. These need only p, order and root_fd. */
+int prepare_find_owner(struct work *w, struct user_ids *ret, struct err *e);
+int prepare_merge_seed(struct work *w, const struct content_ref *ref,
+		       struct err *e);
 
 /* prepare_system.c: at is the index of a mount. */
 bool prepare_is_system_mount(const struct work *w, uint32_t at);

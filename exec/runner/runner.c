@@ -92,6 +92,7 @@ runner_task_free(struct runner_task *t)
 
 	if (t->cleaner != NULL)
 		child_forget(t->cleaner);
+	runner_stop_refresher(t);
 	runner_turn_done(t);
 	runner_disconnect(t);
 	ev_timer_stop(r->c.loop, &t->hung);
@@ -431,6 +432,7 @@ order_unknown(struct runner *r, const struct runner_order *o)
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
 	case RUNNER_LISTEN:
+	case RUNNER_REFRESH:
 		return;
 	case RUNNER_START:
 		report_failed(r, o->task_id, "the task was not prepared");
@@ -509,6 +511,9 @@ runner_order(struct runner *r, const struct runner_order *o)
 		return;
 	case RUNNER_LISTEN:
 		report_if_listening(t);
+		return;
+	case RUNNER_REFRESH:
+		runner_refresh(t, o);
 		return;
 	case RUNNER_DROP:
 	case RUNNER_KEEP:

@@ -62,6 +62,36 @@ runner_spawn_shim(struct runner_task *t, struct err *e)
 	return r;
 }
 
+static void
+on_refreshed(void *ctx, int code)
+{
+	struct runner_task *t = ctx;
+
+	t->refresher = NULL;
+	if (!t->r->closed)
+		report_refreshed(t, code);
+}
+
+int
+runner_spawn_refresher(struct runner_task *t, struct err *e)
+{
+	const char *argv[] = { t->r->c.self, "shim", "--refresh", t->dir,
+			       NULL };
+	const struct child_config watch = { .ended = on_refreshed, .ctx = t };
+
+	runner_stop_refresher(t);
+	return child_watch(&t->r->children, start(t, argv, 0, e), &watch,
+			   &t->refresher, e);
+}
+
+void
+runner_stop_refresher(struct runner_task *t)
+{
+	if (t->refresher != NULL)
+		child_kill(t->refresher);
+	t->refresher = NULL;
+}
+
 void
 runner_settle_later(struct runner_task *t)
 {

@@ -289,6 +289,7 @@ guest_order(struct runner *r, const struct runner_order *o)
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
 	case RUNNER_LISTEN:
+	case RUNNER_REFRESH:
 	case RUNNER_DROP:
 	case RUNNER_KEEP:
 	case RUNNER_RECORD:

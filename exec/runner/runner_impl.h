@@ -66,8 +66,9 @@ struct runner_task {
 	struct fence fence;    /* while connected to its shim */
 	uint16_t routed[ROUTE_PORTS_MAX]; /* ports of the host; 0: none */
 	bool finding;
-	bool holds_turn;       /* is counted in preparing */
-	struct child *cleaner; /* NULL: none runs */
+	bool holds_turn;	 /* is counted in preparing */
+	struct child *cleaner;	 /* NULL: none runs */
+	struct child *refresher; /* the same; see refresh.h */
 	enum cleaner_mode cleaner_mode;
 	bool remove_wanted;
 	bool keep_files; /* of the removal */
@@ -89,6 +90,7 @@ void runner_found(struct runner_task *t, const struct shim_state *s,
 
 /* runner_prepare.c */
 void runner_prepare(struct runner *r, const struct runner_order *o);
+void runner_refresh(struct runner_task *t, const struct runner_order *o);
 void runner_begin_next(struct runner *r);     /* starts shims that wait */
 void runner_turn_done(struct runner_task *t); /* lets the next task prepare */
 
@@ -110,6 +112,8 @@ void guests_drop(struct runner *r);
 void report_state(struct runner_task *t, enum runner_event event,
 		  const struct shim_state *s);
 void report_failed(struct runner *r, const char *id, const char *why);
+/* code is the exit status of the task's refresher. */
+void report_refreshed(struct runner_task *t, int code);
 void report_later(struct runner *r, const struct runner_report *report);
 void reports_flush(struct runner *r);
 void reports_drop(struct runner *r);
@@ -131,6 +135,8 @@ void runner_find_silent(struct runner_task *t); /* it did not send its state */
 
 /* runner_child.c: the runner's child processes. */
 int runner_spawn_shim(struct runner_task *t, struct err *e);
+int runner_spawn_refresher(struct runner_task *t, struct err *e);
+void runner_stop_refresher(struct runner_task *t); /* if one runs */
 void runner_spawn_cleaner(struct runner_task *t, enum cleaner_mode mode);
 /* code is the cleaner's exit status, or CHILD_KILLED. */
 void runner_cleaned(struct runner_task *t, enum cleaner_mode mode, int code);

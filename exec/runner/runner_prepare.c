@@ -15,6 +15,7 @@
 #include "exec/os/fs.h"
 #include "exec/os/spawn.h"
 #include "exec/runner/prepare.h"
+#include "exec/runner/refresh.h"
 #include "exec/runner/runner_impl.h"
 #include "core/base/check.h"
 #include "core/model/net_item.h"
@@ -230,7 +231,8 @@ report_missing(struct runner *r, const struct runner_order *o)
 		if (!has_image(r, files.v[i], &a))
 			strings_add(&report.files, &a, files.v[i]);
 	report.has_image = report.contents.count == 0 &&
-			   has_image(r, str_or(c->image, ""), &a);
+			   (o->verb == RUNNER_REFRESH ||
+			    has_image(r, str_or(c->image, ""), &a));
 	if (report.has_image && report.files.count == 0)
 		return false;
 	report_later(r, &report);
@@ -280,4 +282,42 @@ runner_prepare(struct runner *r, const struct runner_order *o)
 	}
 	list_append(&r->waiting, &t->queue);
 	runner_begin_next(r);
+}
+
+/* The rest of the order has the task's templates expanded, and stays. */
+static int
+write_next_order(struct runner_task *t, const struct container_spec *next,
+		 struct err *e)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	const char *images = kvs_get(&next->labels, LABEL_FILES);
+	struct container_spec *c;
+	struct order o;
+	int r = order_read(arena_printf(&a, "%s/order", t->dir), &a, &o, e);
+
+	if (r < 0)
+		return r;
+	c = o.spec.container;
+	c->secrets = next->secrets;
+	if (images != NULL)
+		c->labels = kvs_with(&c->labels, &a, LABEL_FILES, images);
+	o.files = (__typeof__(o.files)){ 0 };
+	return add_files(t->r->c.images, &a, &o, e)
+		       ?: order_write(arena_printf(&a, "%s/" REFRESH_ORDER_FILE,
+						   t->dir),
+				      &o, e);
+}
+
+void
+runner_refresh(struct runner_task *t, const struct runner_order *o)
+{
+	struct err e;
+
+	if (report_missing(t->r, o) ||
+	    (write_next_order(t, o->task->spec.container, &e)
+		     ?: runner_spawn_refresher(t, &e)) == 0)
+		return;
+	report_later(t->r, &(struct runner_report){ .event = RUNNER_REFRESHED,
+						    .task_id = t->id,
+						    .err = e.msg });
 }

@@ -6,6 +6,8 @@
 #include "exec/log/files.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"
+#include "core/base/str.h"
+#include "exec/runner/refresh.h"
 #include "exec/runner/runner_impl.h"
 #include "exec/runner/prepare.h"
 
@@ -111,6 +113,8 @@ report_state(struct runner_task *t, enum runner_event event,
 	struct arena a;
 
 	arena_init(&a);
+	if (event == RUNNER_EXITED) /* its volumes may move next */
+		runner_stop_refresher(t);
 	if (event == RUNNER_PREPARED) {
 		add_image(t, &a, &report);
 		report.outdated = read_path(t, OUTDATED_FILE, &a);
@@ -203,4 +207,19 @@ reports_drop(struct runner *r)
 		list_remove(it);
 		kept_free(container_of(it, struct kept_report, node));
 	}
+}
+
+void
+report_refreshed(struct runner_task *t, int code)
+{
+	owned(arena_fini) struct arena a = { 0 };
+	struct runner_report report = { .event = RUNNER_REFRESHED,
+					.task_id = t->id,
+					.conflict = read_path(t, CONFLICT_FILE,
+							      &a) };
+
+	if (code != 0)
+		report.err = str_or(read_path(t, REFRESH_ERROR_FILE, &a),
+				    "the process that copies them was killed");
+	report_later(t->r, &report);
 }

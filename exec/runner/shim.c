@@ -27,6 +27,7 @@
 #include "core/base/mem.h"
 #include "exec/host/cgroups.h"
 #include "exec/runner/cleanup.h"
+#include "exec/runner/refresh.h"
 #include "exec/os/fs.h"
 #include "exec/os/pass_fd.h"
 #include "exec/runner/shim_impl.h"
@@ -784,6 +785,10 @@ shim_main(int argc, char **argv, const struct net_hooks *net)
 	if (argc >= 2 && strcmp(argv[1], "--cleanup") == 0) {
 		(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
 		return cleanup_main(argc - 1, argv + 1);
+	}
+	if (argc == 3 && strcmp(argv[1], "--refresh") == 0) {
+		(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
+		return refresh_main(argv[2]);
 	}
 	if (argc != 2 || argv[1][0] != '/') {
 		fprintf(stderr,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/base/str.h"
+#include "core/codec/strings.h"
 #include "core/compose/site.h"
 #include "net/cli/rows.h"
 #include "net/cli/wait.h"
@@ -43,6 +44,18 @@ accept_check(const char *value, struct err *e)
 		       "data:shop_db");
 }
 
+/* A user who names a risk has read its text, which also says how to avoid it.
+ */
+static const char *
+line_of(struct cli *cli, const struct impact *x)
+{
+	if (x->verdict == IMPACT_ACCEPTED && cli->accepting != NULL &&
+	    strings_has(flag_list(cli->accepting, "accept"),
+			str_or(x->name, "")))
+		return arena_printf(&cli->arena, "Accepted: %s", x->name);
+	return impact_line(x, &cli->arena);
+}
+
 void
 impacts_print(struct cli *cli, FILE *to, const struct impacts *all)
 {
@@ -52,8 +65,7 @@ impacts_print(struct cli *cli, FILE *to, const struct impacts *all)
 			all->v[i].verdict == IMPACT_WAITS  ? "Waits: "
 			: all->v[i].verdict > IMPACT_WAITS ? "Refused: "
 							   : "",
-			cli_clean(&cli->arena,
-				  impact_line(&all->v[i], &cli->arena)));
+			cli_clean(&cli->arena, line_of(cli, &all->v[i])));
 }
 
 /* Docker has these groups of commands, and does not refuse a risky change. So

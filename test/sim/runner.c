@@ -287,6 +287,13 @@ on_looked(struct world *w, void *ctx, uint64_t pid)
 }
 
 static void
+on_refreshed(struct world *w, void *ctx, uint64_t pid)
+{
+	(void)w;
+	report_of_pid(ctx, pid, RUNNER_REFRESHED);
+}
+
+static void
 take_at_once(struct host *h, struct container *c, const struct runner_order *o)
 {
 	if (o->verb == RUNNER_RECORD) {
@@ -298,6 +305,11 @@ take_at_once(struct host *h, struct container *c, const struct runner_order *o)
 		if (c->conduct != CONDUCT_EXITS && h->w->us >= c->listens_us)
 			world_at(h->w, h, h->w->us + 1000, on_listens, h,
 				 (uint64_t)c->pid);
+		return;
+	}
+	if (o->verb == RUNNER_REFRESH) {
+		world_at(h->w, h, h->w->us + 1000, on_refreshed, h,
+			 (uint64_t)c->pid);
 		return;
 	}
 	if (o->verb == RUNNER_LOOK) {
@@ -316,7 +328,8 @@ runner_take(struct host *h, const struct runner_order *o)
 	struct container *c = find(h, o->task_id);
 
 	if (o->verb == RUNNER_RECORD || o->verb == RUNNER_LEASE ||
-	    o->verb == RUNNER_LOOK || o->verb == RUNNER_LISTEN) {
+	    o->verb == RUNNER_LOOK || o->verb == RUNNER_LISTEN ||
+	    o->verb == RUNNER_REFRESH) {
 		if (c != NULL)
 			take_at_once(h, c, o);
 		return;
@@ -512,6 +525,7 @@ carry_out(struct host *h, struct container *c)
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
 	case RUNNER_LISTEN:
+	case RUNNER_REFRESH:
 		break;
 	}
 	/* The report may have caused new orders, or removed the container. */
@@ -678,6 +692,7 @@ half_done(struct host *h, struct container *c)
 	case RUNNER_LEASE:
 	case RUNNER_LOOK:
 	case RUNNER_LISTEN:
+	case RUNNER_REFRESH:
 		break;
 	case RUNNER_STOP:
 		if (c->phase == RUNNER_PHASE_RUNNING && is_done)

@@ -36,12 +36,25 @@ why_stops_first(struct assessment *w, const struct service *s)
 	return NULL;
 }
 
-/* Other requests keep their output: the user has chosen that order. */
 static bool
-is_announced(const struct request *r)
+holds_connections(const struct service *s)
 {
-	return r->op == OP_STACK_DEPLOY || r->params.dry_run ||
-	       str_eq(r->params.rollback, "preview");
+	const struct endpoint_spec *e = s->spec.endpoint;
+
+	return behavior_has(&s->spec.labels, BEHAVIOR_HOLDS_CONNECTIONS) &&
+	       (e == NULL || e->mode != ENDPOINT_DNSRR);
+}
+
+/* Other requests keep their output: the user has chosen that order. For
+ * "compose up", held connections are the ordinary case. */
+static bool
+is_announced(const struct assessment *w, const struct service *s)
+{
+	const struct request *r = w->c->r;
+
+	return r->params.dry_run || str_eq(r->params.rollback, "preview") ||
+	       (r->op == OP_STACK_DEPLOY &&
+		!(r->params.strict && holds_connections(s)));
 }
 
 /* Returns whether data is carried between a folder and its volume. */
@@ -69,10 +82,7 @@ add_carries(struct assessment *w, const struct service *from,
 static const char *
 interruption_of(struct assessment *w, const struct service *s)
 {
-	const struct endpoint_spec *e = s->spec.endpoint;
-
-	if (!behavior_has(&s->spec.labels, BEHAVIOR_HOLDS_CONNECTIONS) ||
-	    (e != NULL && e->mode == ENDPOINT_DNSRR))
+	if (!holds_connections(s))
 		return arena_printf(
 			w->a,
 			"%s will be unavailable until its new task is running",
@@ -110,7 +120,7 @@ impact_on_uptime(struct assessment *w, const void *before, const void *after)
 			impact_add(w, IMPACT_REPORTED, to->spec.name,
 				   "%s: start-first is ignored, because %s",
 				   interruption_of(w, to), why);
-	} else if (is_announced(w->c->r)) {
+	} else if (is_announced(w, to)) {
 		impact_add(w, IMPACT_REPORTED, to->spec.name,
 			   "%s, because its only replica stops first",
 			   interruption_of(w, to));

@@ -191,7 +191,8 @@ const struct sight sight_of_routes = {
 	.is_own = is_own_route, .is_whole_for_owners = true };
 const struct sight sight_of_history = {
 	.fields = HEAD "Stack Number Kind Author Message Result Reason EndedAt "
-		"Changes{Type Name ID Action Fields{Path} Tasks Replaced Runs} "
+		"Changes{Type Name ID Action Fields{Path} Tasks Replaced Runs "
+		"Refreshed Path} "
 		"More Impacts Phase ReturnsTo",
 	.is_whole_for_owners = true };
 const struct sight sight_of_points = {

@@ -5,6 +5,7 @@
 #include "core/codec/strings.h"
 #include "core/model/naming.h"
 #include "core/model/schedule.h"
+#include "core/model/secret_data.h"
 #include "core/model/status.h"
 
 /* Returns whether the service ran to completion, and nothing will restart
@@ -30,17 +31,26 @@ has_completed(const struct state *state, const struct service *s)
 }
 
 static bool
-is_replaced(const struct stack_service *x, const struct service *from)
+is_replaced(const struct stack_work *w, const struct stack_service *x,
+	    const struct service *from)
 {
-	return from != NULL &&
-	       !model_equal(&task_spec_type, &from->spec.task, &x->spec.task);
+	const struct service *next =
+		from != NULL
+			? state_get(w->branch, OBJECT_SERVICE, from->head.id)
+			: NULL;
+
+	return next != NULL &&
+	       !model_equal(&task_spec_type, &from->spec.task, &x->spec.task) &&
+	       !secret_data_only_bundles_differ(&from->spec.task, &x->spec.task,
+						&next->refreshable);
 }
 
 /* Compose also recreates a container whose ports have changed. */
 static bool
-is_recreated(const struct stack_service *x, const struct service *from)
+is_recreated(const struct stack_work *w, const struct stack_service *x,
+	     const struct service *from)
 {
-	return is_replaced(x, from) ||
+	return is_replaced(w, x, from) ||
 	       (from != NULL &&
 		!endpoint_spec_same(from->spec.endpoint, x->spec.endpoint));
 }
@@ -53,9 +63,10 @@ is_due(const struct stack_work *w, const struct service *const *from,
 
 	for (uint32_t i = 0; i < w->want->services.count; i++)
 		if (strings_has(&all[at].restarts_with, all[i].spec.name) &&
-		    is_recreated(&all[i], from[i]))
+		    is_recreated(w, &all[i], from[i]))
 			return true;
-	return all[at].recreates;
+	return all[at].recreates ||
+	       bundles_are_stale(w->c->env->state, from[at]);
 }
 
 static void
@@ -72,7 +83,7 @@ start_completed(struct stack_work *w, const struct service *const *from)
 	for (uint32_t i = 0; i < w->want->services.count; i++) {
 		struct stack_service *x = &w->want->services.v[i];
 
-		if (from[i] != NULL && !is_replaced(x, from[i]) &&
+		if (from[i] != NULL && !is_replaced(w, x, from[i]) &&
 		    has_completed(w->c->env->state, from[i]))
 			force(w, x, from[i]);
 	}
@@ -90,7 +101,7 @@ stack_recreate(struct stack_work *w, const struct service *const *from)
 		for (uint32_t i = 0; i < w->want->services.count; i++) {
 			struct stack_service *x = &w->want->services.v[i];
 
-			if (from[i] == NULL || is_replaced(x, from[i]) ||
+			if (from[i] == NULL || is_replaced(w, x, from[i]) ||
 			    !is_due(w, from, i))
 				continue;
 			force(w, x, from[i]);

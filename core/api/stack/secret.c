@@ -165,10 +165,13 @@ stack_secrets(struct stack_work *w)
 	const struct stack *s = w->want;
 
 	for (uint32_t i = 0; i < s->secrets.count; i++)
-		deploy(w, OBJECT_SECRET, &s->secrets.v[i]);
+		if (!s->only_refreshes ||
+		    bundles_may_refresh(w, &s->secrets.v[i]))
+			deploy(w, OBJECT_SECRET, &s->secrets.v[i]);
 	for (uint32_t i = 0; i < s->configs.count; i++)
 		deploy(w, OBJECT_CONFIG, &s->configs.v[i]);
-	warn_of_earlier_versions(w);
+	if (!s->only_refreshes)
+		warn_of_earlier_versions(w);
 }
 
 void

@@ -154,6 +154,7 @@ stack_service_foresee(struct stack_work *w, const struct service *from,
 	spec_change_put(s, spec, from->head.version.index);
 	if (!runs_again(w, from, spec))
 		spec_change_keep_run(s, from);
+	bundles_allow_refresh(w, from, s);
 	s->moving = (struct strings){ 0 };
 	for (uint32_t i = 0; i < e->ports.count; i++)
 		if (keeps_port(spec->endpoint, &e->ports.v[i]))
@@ -350,15 +351,18 @@ change(struct stack_work *w, struct stack_part *p, const struct service *from,
        struct service_spec *to)
 {
 	bool rests = from->job != NULL && !runs_again(w, from, to);
+	struct service *next;
 
 	if (rests && model_equal(&service_spec_type, &from->spec, to))
 		return;
 	control_service_change(&p->c, from, to);
 	if (rests && p->reply.propose)
 		spec_change_keep_run(p->reply.tx.ops[0].object, from);
-	if (from->job == NULL && p->reply.propose)
-		((struct service *)p->reply.tx.ops[0].object)->retry_at =
-			w->env.now.wall_ns;
+	if (from->job != NULL || !p->reply.propose)
+		return;
+	next = p->reply.tx.ops[0].object;
+	next->retry_at = w->env.now.wall_ns;
+	bundles_allow_refresh(w, from, next);
 }
 
 /* Returns false if the service was refused. */

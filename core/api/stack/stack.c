@@ -163,6 +163,7 @@ stack_note_tasks(struct stack_work *w, struct stack_change *x,
 		 const struct service *next)
 {
 	x->tasks = controllers_outdated(w->branch, next, w->c->a, &x->replaced);
+	x->is_refreshed = x->tasks == 0 && controllers_refresh(w->branch, next);
 }
 
 /* Returns false if the transaction is too large, and sets the reply. */
@@ -204,6 +205,7 @@ reply(struct stack_work *w, bool dry_run)
 		if (w->want->services.v[i].rolls_back)
 			*array_push(&answer.roll_back, w->c->a) =
 				w->want->services.v[i].spec.name;
+	bundles_describe(w);
 	answer.places.v = w->places.v;
 	answer.places.count = w->places.count;
 	answer.changes.v = w->changes;
@@ -509,6 +511,12 @@ is_valid(struct control *c, const struct stack *s)
 		err_set(&e, -EINVAL,
 			"the request body is for the stack \"%.80s\"",
 			str_or(s->name, ""));
+	else if (s->only_refreshes &&
+		 (!c->r->params.keep_services || c->r->params.prune ||
+		  s->services.count + s->networks.count + s->configs.count > 0))
+		err_set(&e, -EINVAL,
+			"OnlyRefreshes requires keep-services, and allows "
+			"nothing but secrets");
 	else if (validate_stack_name(s->name, &e) == 0 &&
 		 depends_check(s, &e) == 0)
 		return true;
@@ -542,11 +550,13 @@ control_stack_deploy(struct control *c)
 	if (w.refusal.problems.count == 0) {
 		if (c->r->params.prune)
 			prune_all(&w);
-		else if (w.habits->warns_of_orphans &&
+		else if (w.habits->warns_of_orphans && !want.only_refreshes &&
 			 c->r->params.only.count == 0)
 			warn_of_orphans(&w);
 		stack_networks(&w);
 		stack_secrets(&w);
+		if (want.only_refreshes)
+			bundles_refresh_users(&w);
 		stack_services(&w);
 		stack_volumes(&w);
 		stack_check_removed(&w);

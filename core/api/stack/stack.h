@@ -6,6 +6,7 @@
 #include "core/api/control_impl.h"
 #include "core/protocol/diff.h"
 #include "core/protocol/stack.h"
+#include "core/protocol/volume/parcel_diff.h"
 
 /* Returns the stack of a service, network, secret or config; or NULL. o may be
  * NULL. */
@@ -138,6 +139,26 @@ void stack_keep_stopped(struct stack_work *w);
 /* recreate.c: decides which existing services get new tasks although their spec
  * is unchanged. from has the current services, in the order of the request. */
 void stack_recreate(struct stack_work *w, const struct service *const *from);
+
+/* bundles.c: the project files of a service. Returns the difference between two
+ * contents of the secret with this name. */
+struct parcel_diff bundles_diff(const struct stack_work *w, const char *secret,
+				const char *from_id, const char *to_id);
+/* Returns what the request says about the secret; it may be empty. */
+struct stack_bundle bundles_find(const struct stack_work *w,
+				 const char *secret);
+/* Lets the running tasks of from get the files of to without a restart, if
+ * nothing else changes for them, and the request allows that. */
+void bundles_allow_refresh(const struct stack_work *w,
+			   const struct service *from, struct service *to);
+/* Returns whether a running task has failed to get its files. */
+bool bundles_are_stale(const struct state *state, const struct service *s);
+/* For a request with only_refreshes. The first returns false, with a warning,
+ * if the secret must stay as it is. The second comes after the secrets. */
+bool bundles_may_refresh(struct stack_work *w, const struct content_spec *spec);
+void bundles_refresh_users(struct stack_work *w);
+/* bundle_names.c: describes the bundles among the changes by their files. */
+void bundles_describe(struct stack_work *w);
 
 /* gateway.c: adds a constraint or a warning for a service that reaches its host
  * by "host-gateway". from may be NULL. */

@@ -64,7 +64,7 @@ controllers_replaces(const struct state *state, const struct service *s,
 		     const struct task *t)
 {
 	if (t->spec_version == s->spec_version ||
-	    controllers_adds_routes(state, s, t))
+	    controllers_adds_routes(state, s, t) || refresh_is_due(state, s, t))
 		return false;
 	if (rebalance_moves(s, t) ||
 	    !endpoint_spec_same(s->spec.endpoint, t->endpoint) ||

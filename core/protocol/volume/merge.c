@@ -642,3 +642,21 @@ merge_arrived(struct merge *m, struct arena *a)
 	}
 	return ret;
 }
+
+struct strings
+merge_additions(const struct merge *m, uint32_t max, struct arena *a)
+{
+	struct strings ret = { 0 };
+
+	for (uint32_t i = 0; i < m->items.count; i++) {
+		const struct merge_item *x = &m->items.v[i];
+
+		if (x->step == MERGE_NOTHING)
+			continue;
+		if (x->step != MERGE_WRITE || (x->seen & SEEN_EXISTS) != 0)
+			return (struct strings){ 0 };
+		if (ret.count < max)
+			*array_push(&ret, a) = x->path;
+	}
+	return ret;
+}

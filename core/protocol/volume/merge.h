@@ -101,6 +101,10 @@ void merge_decide(struct merge *m, struct arena *a);
 /* After merge_decide(): adds all conflicts to notes.resolved, and decides
  * again. Returns false and changes nothing if a conflict would remain. */
 bool merge_resolve(struct merge *m, struct arena *a);
+/* After merge_decide(): returns at most max paths that the steps create, or
+ * none if a step does anything else. */
+struct strings merge_additions(const struct merge *m, uint32_t max,
+			       struct arena *a);
 /* Returns the record for the time after the steps. */
 struct parcel merge_record(const struct merge *m, struct arena *a);
 /* Returns the record of what has arrived after an interrupted merge, whose

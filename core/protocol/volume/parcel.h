@@ -84,6 +84,7 @@ struct parcel {
 	} notes;
 	/* Not packed: */
 	const char *skipped; /* the path of a socket, pipe or device; or NULL */
+	struct strings added;	/* as in struct stack_bundle */
 	uint32_t fetched_count; /* files that were left out as fetched */
 	bool has_git;		/* git has said which files it tracks */
 	bool is_seed;		/* see seed.h */

@@ -230,6 +230,7 @@ cmd_kill(struct cli *cli, const struct parsed *p)
 	if (strings_has(&(struct strings){ kill_names, ARRAY_LEN(kill_names) },
 			text_lower(flag_str(p, "signal"), &cli->arena)))
 		return kill_for_good(&v, &names);
+	renew_warn_of_uploads(&v, &names); /* the signal may ask for a reload */
 	return send_to_each(
 		&v, &names, "kill",
 		&(struct params){ .signal = flag_str(p, "signal") });

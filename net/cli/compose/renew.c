@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
+#include "net/cli/service/release.h"
 #include "net/cli/stack/contents.h"
 
 struct renewal {
@@ -124,20 +125,122 @@ running_among(const struct verb *v, const struct stack_answer *answer)
 }
 
 /* A mount whose files are uploaded is a secret that the file does not name. */
-static void
-warn_of_uploads(struct verb *v, const char *service)
+static bool
+has_uploads(const struct verb *v, const char *service)
 {
 	const struct container_spec *c = verb_spec(v, service)->task.container;
 	const struct doc *named = doc_get(verb_service(v, service), "secrets");
 
-	if (c != NULL && doc_get(verb_service(v, service), "volumes") != NULL &&
-	    c->secrets.count > (named != NULL ? named->count : 0))
-		cli_put(v->cli->err,
-			arena_printf(&v->cli->arena,
-				     "%s keeps its uploaded project files; to "
-				     "upload changes, run: swarm compose up "
-				     "-d\n",
-				     verb_whole_name(v, service)));
+	return c != NULL &&
+	       doc_get(verb_service(v, service), "volumes") != NULL &&
+	       c->secrets.count > (named != NULL ? named->count : 0);
+}
+
+void
+renew_warn_of_uploads(struct verb *v, const struct strings *services)
+{
+	for (uint32_t i = 0; i < services->count; i++)
+		if (has_uploads(v, services->v[i]))
+			cli_put(v->cli->err,
+				arena_printf(
+					&v->cli->arena,
+					"%s keeps its uploaded project files; "
+					"to "
+					"upload changes, run: swarm compose up "
+					"-d, with --no-recreate to keep it "
+					"running\n",
+					verb_whole_name(v, services->v[i])));
+}
+
+static bool
+mounts_secret(const struct verb *v, const struct strings *services,
+	      const char *name)
+{
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct container_spec *c =
+			verb_spec(v, services->v[i])->task.container;
+
+		for (uint32_t k = 0; c != NULL && k < c->secrets.count; k++)
+			if (str_eq(c->secrets.v[k].name, name))
+				return true;
+	}
+	return false;
+}
+
+static struct stack
+bundles_of(const struct verb *v, const struct stack *all,
+	   const struct strings *services, struct arena *a)
+{
+	struct stack ret = { all->name, .bundles = all->bundles,
+			     .only_refreshes = true };
+
+	for (uint32_t i = 0; i < all->bundles.count; i++)
+		for (uint32_t k = 0; k < all->secrets.count; k++)
+			if (str_eq(all->secrets.v[k].name,
+				   all->bundles.v[i].secret) &&
+			    mounts_secret(v, services, all->secrets.v[k].name))
+				*array_push(&ret.secrets, a) =
+					all->secrets.v[k];
+	return ret;
+}
+
+static int
+send_bundles(struct verb *v, const struct stack_files *f, const struct stack *s,
+	     struct buf *ret_body)
+{
+	owned(buf_fini) struct buf body = { .secret = true };
+	struct cli *cli = v->cli;
+	const struct params params = { .dry_run = v->is_dry,
+				       .keep_services = true,
+				       .strict = true,
+				       .message =
+					       stack_message(f, &cli->arena) };
+
+	model_json_write(&stack_type, s, &body);
+	return stack_check_size(s, body.len, &v->e)
+		       ?: cli_ask(cli, "POST",
+				  cli_path(cli,
+					   arena_printf(
+						   &cli->arena,
+						   "/stacks/%s/deploy",
+						   cli_escape(cli, v->name)),
+					   &params),
+				  buf_cstr(&body), ret_body, &v->e);
+}
+
+int
+renew_in_place(struct verb *v, const struct strings *services)
+{
+	owned(arena_wipe) struct arena a = { 0 };
+	owned(buf_fini) struct buf body = { 0 };
+	struct stack_files f;
+	struct stack s;
+	bool any = false;
+
+	for (uint32_t i = 0; i < services->count; i++)
+		any |= has_uploads(v, services->v[i]);
+	if (!any)
+		return CLI_OK;
+	if (stack_read(v->cli, &v->options, &a, &f, &v->e) < 0 ||
+	    stack_check_deployed(&f, &v->e) < 0 ||
+	    stack_check_same_project(v->cli, &f, &v->e) < 0)
+		return verb_fail(v);
+	s = bundles_of(v, &f.stack, services, &a);
+	if (s.secrets.count == 0)
+		return CLI_OK;
+	if (release_check(v->cli, &stack_type, &s, &v->e) < 0) {
+		fprintf(v->cli->err,
+			"The project's files were not uploaded: %s\n",
+			v->e.msg);
+		return CLI_OK;
+	}
+	if (send_bundles(v, &f, &s, &body) < 0)
+		return verb_fail(v);
+	if (v->is_dry)
+		return stack_put_diff(v->cli, &v->options, &body) == CLI_FAILED
+			       ? CLI_FAILED
+			       : CLI_OK;
+	return stack_follow(v->cli, &v->options, v->name, &body);
 }
 
 int
@@ -150,8 +253,7 @@ renew_files(struct verb *v, const struct strings *services,
 	struct stack_answer answer = { 0 };
 
 	*ret_replaced = (struct strings){ 0 };
-	for (uint32_t i = 0; i < services->count; i++)
-		warn_of_uploads(v, services->v[i]);
+	renew_warn_of_uploads(v, services);
 	if (r.stack.secrets.count + r.stack.configs.count == 0)
 		return CLI_OK;
 	if (send_sources(v, &r.stack, true, &body) < 0 ||

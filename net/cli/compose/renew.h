@@ -11,5 +11,10 @@
  * Returns enum cli_exit. */
 int renew_files(struct verb *v, const struct strings *services,
 		struct strings *ret_replaced);
+/* Brings the mounted project files of these services to their containers, and
+ * changes nothing else. Returns enum cli_exit. */
+int renew_in_place(struct verb *v, const struct strings *services);
+/* Says which of the services do not see changes to the local files. */
+void renew_warn_of_uploads(struct verb *v, const struct strings *services);
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/compose/value.h"
+#include "net/cli/compose/renew.h"
 #include "net/cli/compose/replica.h"
 
 static bool
@@ -401,15 +402,18 @@ rescale(struct up *u, const struct strings *all)
 	return q->command->run(v->cli, q);
 }
 
-/* Only scales and starts the services that exist, and deploys the others. */
+/* Gives the services that exist their files and replicas, and starts them.
+ * Deploys the others. */
 static int
 deploy_missing(struct up *u)
 {
 	struct verb *v = &u->v;
 	const struct strings all = u->chosen;
 	const struct strings old = verb_among(v, &all, &v->present);
-	int rc = rescale(u, &old);
+	int rc;
 
+	up_select(u);
+	rc = renew_in_place(v, &old) ?: rescale(u, &old);
 	if (rc == CLI_OK && str_eq(v->options.start, "true"))
 		rc = verb_control(v, VERB_START, &old);
 	u->chosen = verb_without(v, &all, &old);
@@ -491,8 +495,8 @@ cmd_scale(struct cli *cli, const struct parsed *p)
 	KEEP_VARIABLE, \
 	FLAG("no-build", 0, FLAG_BOOL, "Do not build missing images"), \
 	FLAG("no-recreate", 0, FLAG_BOOL, \
-	     "Leave the services that exist unchanged, except for their number " \
-	     "of replicas"), \
+	     "Keep the containers that exist; update only their mounted files " \
+	     "and their number"), \
 	PULL_POLICY, \
 	QUIET_PULL, \
 	REMOVE_ORPHANS, \

@@ -1,6 +1,7 @@
 /* changes.c - prints the changes that a request makes to a stack. */
 #include <errno.h>
 
+#include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/compose/wording.h"
 #include "net/cli/format.h"
@@ -40,6 +41,8 @@ tasks_text(const struct stack_change *c, struct arena *a)
 		return c->fields.count > 0 ? "the job runs again"
 					   : "the job runs again, because its "
 					     "last run failed";
+	if (c->is_refreshed)
+		return "its tasks get the files, and are not restarted";
 	if (c->tasks == 0)
 		return arena_printf(a, "no task is %s", what);
 	return arena_printf(a, "%llu task%s %s%s", (unsigned long long)c->tasks,
@@ -83,7 +86,7 @@ put_fields(struct cli *cli, const struct stack_change *c)
 		const bool is_hidden =
 			wording_is_private(raw) && !cli->shows_values;
 
-		if (f.path != NULL)
+		if (f.path != NULL && !str_eq(raw->path, FIELD_FILES))
 			cli_put(cli->out,
 				arena_printf(a, "%s: %s: %s\n", c->name, f.path,
 					     is_hidden ? hidden_text(&f)
@@ -97,11 +100,39 @@ put_fields(struct cli *cli, const struct stack_change *c)
 			cli_clean(a, tasks_text(c, a)));
 }
 
+/* A service may have chosen the name of a file. */
+static void
+put_file(struct cli *cli, const char *path, const char *what)
+{
+	struct arena *a = &cli->arena;
+
+	cli_put(cli->out,
+		arena_printf(a, "%s: %s\n",
+			     printable_line(a, str_or(path, ""), ' '), what));
+}
+
+static void
+put_bundle(struct cli *cli, const struct stack_change *c)
+{
+	for (uint32_t i = 0; i < c->fields.count; i++)
+		put_file(cli, c->fields.v[i].path,
+			 str_or(c->fields.v[i].to, "changed"));
+	if (c->fields.count == 0)
+		put_file(cli, c->path,
+			 c->action == STACK_CREATE   ? "uploaded"
+			 : c->action == STACK_REMOVE ? "its upload is removed"
+						     : "changed");
+}
+
 void
 stack_put_difference(struct cli *cli, const struct stack_change *c)
 {
 	struct arena *a = &cli->arena;
 
+	if (!str_empty(c->path)) {
+		put_bundle(cli, c);
+		return;
+	}
 	switch ((enum stack_action)c->action) {
 	case STACK_UNCHANGED:
 		return;
@@ -127,6 +158,14 @@ stack_put_done(struct cli *cli, const struct stack_change *c)
 {
 	const char *name = cli_clean(&cli->arena, c->name);
 
+	if (!str_empty(c->path)) {
+		fprintf(cli->out, "%s %s\n",
+			c->action == STACK_CREATE   ? "Uploading"
+			: c->action == STACK_REMOVE ? "Removing the upload of"
+						    : "Updating",
+			cli_clean(&cli->arena, c->path));
+		return;
+	}
 	switch ((enum stack_action)c->action) {
 	case STACK_UNCHANGED:
 		return;
@@ -214,7 +253,7 @@ stack_put_answer(struct cli *cli, const struct stack_options *o,
 		impacts_print(cli, cli->err, &answer->impacts);
 		return rc;
 	}
-	for (uint32_t i = 0; i < answer->changes.count; i++)
+	for (uint32_t i = 0; put != NULL && i < answer->changes.count; i++)
 		put(cli, &answer->changes.v[i]);
 	impacts_print(cli, cli->err, &answer->impacts);
 	for (uint32_t i = 0; i < answer->ties.count && stack_is_changed(answer);

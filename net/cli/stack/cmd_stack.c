@@ -229,8 +229,7 @@ remove_stack(struct cli *cli, const char *name, struct removal how,
 		return how.with_volumes ? check_no_data(cli, name) : CLI_OK;
 	}
 	for (uint32_t i = 0; i < answer.changes.count; i++)
-		fprintf(cli->out, "Removing %s %s\n", answer.changes.v[i].type,
-			cli_clean(&cli->arena, answer.changes.v[i].name));
+		stack_put_done(cli, &answer.changes.v[i]);
 	for (uint32_t i = 0; i < answer.warnings.count; i++)
 		fprintf(cli->err, "%s\n",
 			cli_clean(&cli->arena, answer.warnings.v[i]));

@@ -15,6 +15,8 @@
 #include "net/cli/stack/encrypted.h"
 #include "net/cli/volume/copy_wait.h"
 #include "net/cli/stack/follow.h"
+#include "net/cli/stack/moved_files.h"
+#include "net/cli/stack/report.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/volume/warnings.h"
 #include "net/cli/time_flag.h"
@@ -24,14 +26,28 @@
 #define NEEDS_FOLDER                                                           \
 	"%s needs the project directory, so it cannot be used with --archive"
 
-#define ATTEMPTS_MAX 10 /* while others keep changing the stack */
+#define SILENT_NS (3 * NS_PER_S) /* for a restore point */
+#define ATTEMPTS_MAX 10		 /* while others keep changing the stack */
 
 struct submission {
 	const struct stack_options *options;
 	struct buf *answer;
 	struct arena arena;	   /* of all attempts */
 	struct stack_files *files; /* of the latest one */
+	struct before *before;
 };
+
+/* The state before the deployment, which its last lines are compared with. */
+struct before {
+	json_t *risks; /* or NULL */
+	struct moved_files files;
+};
+
+static void
+before_fini(struct before *b)
+{
+	json_decref(b->risks);
+}
 
 /* ---- the request ----------------------------------------------------- */
 
@@ -254,6 +270,20 @@ reuse_builds(const struct stack_files *earlier, struct stack_files *f,
 	return true;
 }
 
+static void
+note_before(struct cli *cli, const struct stack_files *f, struct before *to)
+{
+	struct err ignored;
+
+	to->files = moved_files_find(f, &cli->arena);
+	json_decref(to->risks);
+	to->risks = NULL;
+	/* Without them, the whole summary is printed. */
+	if (f->options->has_summary && f->in.project->deployed.count > 0)
+		(void)project_ask_risks(cli, f->stack.name, &to->risks,
+					&ignored);
+}
+
 /* earlier is the last attempt, whose base was outdated; or NULL. */
 static int
 attempt(struct cli *cli, struct submission *s,
@@ -276,17 +306,19 @@ attempt(struct cli *cli, struct submission *s,
 	r = r ?: stack_prepare_images(cli, builds, f, &s->arena, e);
 	if (r == 0 && o->dry_run && builds_missing)
 		pretend_builds(cli, f);
+	if (r == 0 && !o->dry_run)
+		note_before(cli, f, s->before);
 	return r ?: stack_send(cli, f, o->dry_run, s->answer, e);
 }
 
 /* Sends the stack that the compose files describe. *ret_name and the answer are
  * in the cli's arena. */
 static int
-deploy(struct cli *cli, const struct stack_options *o, const char **ret_name,
-       struct buf *ret_body, struct err *e)
+deploy(struct cli *cli, struct submission s, const char **ret_name,
+       struct err *e)
 {
+	const struct stack_options *o = s.options;
 	struct stack_options options = *o;
-	struct submission s = { o, .answer = ret_body };
 	struct stack_input input = { 0 };
 	int r;
 
@@ -341,7 +373,9 @@ await_copies(struct cli *cli, const struct stack_options *o, const char *name,
 		"failed (to deploy without one, pass --accept "
 		"data:restore-point)",
 		arena_printf(&cli->arena, "swarm stack ps %s", name),
-		o->is_quiet || o->format != NULL, .timeout_ns = o->timeout_ns
+		o->is_quiet || o->format != NULL,
+		o->timeout_ns,
+		.silent_ns = report_is_brief(o, answer) ? SILENT_NS : 0
 	};
 	struct point made = { 0 };
 	struct fill filled = { 0 };
@@ -378,7 +412,7 @@ stack_follow(struct cli *cli, const struct stack_options *o, const char *name,
 		return rc;
 	if (stack_read_answer(cli, body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);
-	rc = stack_put_answer(cli, o, body, &answer, stack_put_done);
+	rc = report_changes(cli, o, name, body, &answer);
 	(void)fflush(cli->out);
 	if (rc != CLI_OK || o->detaches)
 		return rc;
@@ -390,6 +424,7 @@ int
 stack_deploy(struct cli *cli, const struct stack_options *o)
 {
 	owned(buf_fini) struct buf body = { 0 };
+	owned(before_fini) struct before before = { 0 };
 	const char *name;
 	struct err e = { 0 };
 	int rc = format_check(cli, str_or(o->format, ""));
@@ -406,13 +441,16 @@ stack_deploy(struct cli *cli, const struct stack_options *o)
 				o->builds ? "--build" : "--from-docker");
 	if (o->from_docker != NULL)
 		return docker_take_over(cli, o);
-	if (deploy(cli, o, &name, &body, &e) < 0)
+	if (deploy(cli, (struct submission){ o, &body, .before = &before },
+		   &name, &e) < 0)
 		return cli_fail_err(cli, &e);
 	if (o->dry_run)
 		return stack_put_diff(cli, o, &body);
-	rc = stack_follow(cli, o, name, &body);
-	return rc == CLI_OK && o->has_summary ? project_conclude(cli, o, name)
-					      : rc;
+	rc = stack_follow(cli, o, name, &body)
+		     ?: moved_files_check(cli, &before.files);
+	return rc == CLI_OK && o->has_summary
+		       ? project_conclude(cli, o, name, before.risks)
+		       : rc;
 }
 
 int

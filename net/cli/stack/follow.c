@@ -21,6 +21,8 @@
 #define OBJECTION_NS (2 * NS_PER_S)
 #define REDRAW_MS 400
 #define LOG_EVERY_MS 2000 /* for a container that is starting */
+/* The first start of a database usually takes less, and its log is noise. */
+#define LOG_AFTER_NS (10 * NS_PER_S)
 #define LOG_LINES 20
 #define LOGS_MAX 4    /* containers at a time */
 #define SIGNAL_MS 500 /* how soon a queued change notices a signal */
@@ -32,6 +34,7 @@ struct line {
 	const char *schedule;
 	int64_t said_at, trouble_since;
 	bool said_trouble;
+	int64_t slow_since; /* when the leader first named its starting task */
 	char logged_until[40]; /* the timestamp of its last log line */
 };
 
@@ -40,7 +43,8 @@ struct follower {
 	const char *stack, *record;
 	struct follow_style style;
 	const struct strings *warnings; /* that were printed already */
-	struct buf *answer;		/* wanted of a pending request */
+	const struct stack_changes *changes;
+	struct buf *answer; /* wanted of a pending request */
 	char digest[32];
 	uint64_t wait_ms; /* for the next question */
 	LIST_OF(struct line) lines;
@@ -309,6 +313,19 @@ text_of(struct follower *f, const struct deployment *d, uint32_t at)
 	return cli_clean(a, arena_printf(a, "%s: %s", p->name, l->schedule));
 }
 
+static bool
+is_unremarkable(const struct follower *f, const struct service_progress *p)
+{
+	if (!f->style.is_brief || !condition_is_settled(p->condition) ||
+	    p->condition == CONDITION_STOPPED)
+		return false;
+	for (uint32_t i = 0; i < f->changes->count; i++)
+		if (p->condition == CONDITION_SCHEDULED &&
+		    str_eq(f->changes->v[i].id, p->id))
+			return f->changes->v[i].action == STACK_UNCHANGED;
+	return true;
+}
+
 /* Prints a service when it has settled, or when its tasks have a persistent
  * error. It also prints the end of that error, so that a slow start is not
  * mistaken for a slow pull. */
@@ -321,7 +338,8 @@ write_plain(struct follower *f, const struct deployment *d, uint32_t at)
 	const int64_t now = f->wait.cli->clock_ns(f->wait.cli);
 
 	l->trouble_since = str_empty(p->detail) ? 0 : l->trouble_since ?: now;
-	if (str_eq(text, l->said) || p->condition == CONDITION_FAILED)
+	if (str_eq(text, l->said) || p->condition == CONDITION_FAILED ||
+	    (l->said == NULL && is_unremarkable(f, p)))
 		return;
 	if (!condition_is_settled(p->condition)) {
 		if ((l->trouble_since == 0 && !l->said_trouble) ||
@@ -348,9 +366,10 @@ draw(struct follower *f, const struct deployment *d)
 
 	for (int late = 0; late <= 1; late++)
 		for (uint32_t i = 0; i < d->services.count; i++)
-			if (late ==
-			    (!fits &&
-			     condition_is_settled(d->services.v[i].condition)))
+			if (!is_unremarkable(f, &d->services.v[i]) &&
+			    late == (!fits &&
+				     condition_is_settled(
+					     d->services.v[i].condition)))
 				buf_printf(&text, "%s\n", text_of(f, d, i));
 	screen_show(&f->wait.screen, buf_cstr(&text), &cli->arena);
 }
@@ -556,11 +575,14 @@ put_starting_logs(struct follower *f, const struct deployment *d)
 	unsigned count = 0;
 
 	for (uint32_t i = 0; i < d->services.count && count < LOGS_MAX; i++) {
+		struct line *l = line_for(f, &d->services.v[i], i);
+
 		if (str_empty(d->services.v[i].task_id))
 			continue;
 		count++;
+		l->slow_since = l->slow_since ?: now;
 		f->wait_ms = min_u64(f->wait_ms, LOG_EVERY_MS);
-		if (!is_due)
+		if (!is_due || now - l->slow_since < LOG_AFTER_NS)
 			continue;
 		f->logged_at = now;
 		put_new_lines(f, d, i);
@@ -709,7 +731,8 @@ follow_record(struct cli *cli, const char *stack,
 			      stack,
 			      answer->record,
 			      style,
-			      .warnings = &answer->warnings };
+			      .warnings = &answer->warnings,
+			      .changes = &answer->changes };
 
 	return wait_run(&f.wait, CLI_INTERRUPTED);
 }

@@ -27,6 +27,8 @@ struct follow_style {
 	bool shows_progress, shows_routes;
 	const char *done_word; /* "ready" */
 	int64_t timeout_ns;    /* 0: none */
+	/* A service that is ready without a noticeable wait gets no line. */
+	bool is_brief;
 };
 /* Waits for the verdict on answer->record, and after a failure for the
  * automatic rollback. Returns enum cli_exit. */

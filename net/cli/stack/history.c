@@ -169,10 +169,13 @@ summary_of(const json_t *row, struct arena *a)
 	char *text = arena_strdup(a, tree_str(row, "Message"));
 	const bool has_message = *text != '\0';
 
-	for (size_t i = 0; !has_message && i < json_array_size(changes); i++)
+	for (size_t i = 0; !has_message && i < json_array_size(changes); i++) {
+		const json_t *c = json_array_get(changes, i);
+
 		text = arena_printf(
 			a, "%s%s%s", text, i > 0 ? ", " : "",
-			tree_str(json_array_get(changes, i), "Name"));
+			str_or(tree_str(c, "Path"), tree_str(c, "Name")));
+	}
 	text[strcspn(text, "\n")] = '\0';
 	return text_ellipsis(a, text, MESSAGE_SHOWN);
 }

@@ -394,6 +394,25 @@ inherits_compose_mode(struct loading *l, const char *preview, struct arena *a)
 	       json_is_true(tree_get(risks, "ComposeMode"));
 }
 
+static struct strings
+ask_source_jobs(struct loading *l, const char *preview, struct arena *a)
+{
+	json_auto_t *risks = NULL;
+	struct strings ret = { 0 };
+	const json_t *all;
+	struct err ignored;
+
+	if (l->source == NULL || str_empty(preview) ||
+	    ask_risks(l, preview, &risks, &ignored) < 0)
+		return ret;
+	all = tree_get(risks, "SourceJobs");
+	for (size_t i = 0; i < json_array_size(all); i++)
+		*array_push(&ret, a) = arena_strdup(
+			a,
+			str_or(json_string_value(json_array_get(all, i)), ""));
+	return ret;
+}
+
 static void
 choose_level(const struct stack_options *o, struct arena *a,
 	     struct compose_input *in)
@@ -509,6 +528,9 @@ convert(struct stack_files *f, struct arena *a, struct strings *notices,
 	if (r < 0 || f->in.keep_variables || o->only_loads)
 		return r;
 	f->in.selected = o->only;
+	if (f->in.declared_jobs_only)
+		f->in.source_jobs =
+			ask_source_jobs(f->in.ctx, f->in.project->name, a);
 	r = compose_convert(&f->in, f->doc, a, &f->stack, notices, e);
 	if (r == 0)
 		contents_keep_owners(f, a);

@@ -35,8 +35,21 @@ text_at(const json_t *list, size_t at)
 	return str_or(json_string_value(json_array_get(list, at)), "");
 }
 
-void
-project_put_risks(struct cli *cli, const json_t *risks)
+static bool
+is_unchanged(const json_t *risks, const json_t *before, const char *field)
+{
+	const json_t *digest =
+		json_object_get(tree_get(risks, "Digests"), field);
+
+	return digest != NULL &&
+	       json_equal(digest,
+			  json_object_get(tree_get(before, "Digests"), field));
+}
+
+/* lead comes before the first line, if there is one. */
+static void
+put_risks(struct cli *cli, const json_t *risks, const json_t *before,
+	  const char *lead)
 {
 	static const struct {
 		const char *field, *title;
@@ -50,6 +63,11 @@ project_put_risks(struct cli *cli, const json_t *risks)
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		const json_t *lines = tree_get(risks, rows[i].field);
 
+		if (is_unchanged(risks, before, rows[i].field) ||
+		    json_array_size(lines) == 0)
+			continue;
+		fputs(lead, cli->out);
+		lead = "";
 		for (size_t k = 0; k < json_array_size(lines); k++)
 			cli_put(cli->out,
 				arena_printf(&cli->arena, "%-*s%s\n",
@@ -61,15 +79,23 @@ project_put_risks(struct cli *cli, const json_t *risks)
 	}
 }
 
+void
+project_put_risks(struct cli *cli, const json_t *risks)
+{
+	put_risks(cli, risks, NULL, "");
+}
+
 struct conclusion {
 	struct wait wait;
 	const char *stack;
+	const json_t *before;
 };
 
 static int
 poll_risks(struct wait *w, struct err *e)
 {
-	const char *stack = container_of(w, struct conclusion, wait)->stack;
+	const struct conclusion *c = container_of(w, struct conclusion, wait);
+	const char *stack = c->stack;
 	struct cli *cli = w->cli;
 	json_auto_t *risks = NULL;
 	const int r = project_ask_risks(cli, stack, &risks, e);
@@ -86,18 +112,19 @@ poll_risks(struct wait *w, struct err *e)
 		cli_put(cli->out,
 			arena_printf(&cli->arena, "%s %s", i == 0 ? ":" : ",",
 				     text_at(sites, i)));
-	fputs("\n\n", cli->out);
-	project_put_risks(cli, risks);
+	fputc('\n', cli->out);
+	put_risks(cli, risks, c->before, "\n");
 	return CLI_OK;
 }
 
 int
 project_conclude(struct cli *cli, const struct stack_options *o,
-		 const char *stack)
+		 const char *stack, const json_t *before)
 {
-	struct conclusion c = {
-		{ cli, poll_risks, "swarm status", .pause_ms = 200 }, stack
-	};
+	struct conclusion c = { { cli, poll_risks, "swarm status",
+				  .pause_ms = 200 },
+				stack,
+				before };
 
 	if (!o->detaches)
 		return wait_run(&c.wait, WAIT_BY_SIGNAL);

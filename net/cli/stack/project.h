@@ -19,9 +19,10 @@ int project_ask_risks(struct cli *cli, const char *stack, struct json_t **ret,
 void project_put_risks(struct cli *cli, const struct json_t *risks);
 /* status.c */
 int cmd_status(struct cli *cli, const struct parsed *p);
-/* These two return enum cli_exit. The first ends "swarm up". */
+/* These two return enum cli_exit. The first ends a deployment, with the risks
+ * that differ from those before it, which may be NULL. */
 int project_conclude(struct cli *cli, const struct stack_options *o,
-		     const char *stack);
+		     const char *stack, const struct json_t *before);
 /* Replaces the first argument of "logs", "exec" and the like, if it names only
  * a service of the project. */
 int project_complete_name(struct cli *cli, const struct parsed *p);

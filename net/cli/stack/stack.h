@@ -119,7 +119,8 @@ bool stack_is_changed(const struct stack_answer *answer);
 void stack_put_difference(struct cli *cli, const struct stack_change *c);
 /* Prints the change, in the words of Docker's client. */
 void stack_put_done(struct cli *cli, const struct stack_change *c);
-/* Prints the answer as --format specifies, or each change with put(). */
+/* Prints the answer as --format specifies, or each change with put(), which
+ * may be NULL. */
 int stack_put_answer(struct cli *cli, const struct stack_options *o,
 		     const struct buf *body, const struct stack_answer *answer,
 		     void (*put)(struct cli *cli,

@@ -16,6 +16,7 @@
 #include "net/cli/service/route_wait.h"
 #include "net/cli/service/routes.h"
 #include "net/cli/stack/follow.h"
+#include "net/cli/stack/report.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/service/runs.h"
 #include "net/cli/volume/warnings.h"
@@ -61,6 +62,7 @@ struct stack_watch {
 	struct image_wait images;
 	int64_t fault_since; /* see poll_faults() */
 	bool show;
+	bool is_brief; /* as in struct follow_style */
 	bool is_start; /* no spec was changed, and no service may be stopped */
 	bool is_up;    /* its summary has the routes */
 	bool is_plain; /* no script waits for the word "converged" */
@@ -339,6 +341,8 @@ write_plain(struct stack_watch *w, struct arena *a)
 		const char *line = line_of(m, a);
 
 		if (!is_worth_a_line(m, now) ||
+		    (w->is_brief && m->state == PROGRESS_DONE &&
+		     m->said == NULL) ||
 		    str_eq(line, str_or(m->said, "")))
 			continue;
 		m->said = arena_strdup(&w->wait.kept, line);
@@ -353,7 +357,7 @@ draw(struct stack_watch *w, struct arena *a)
 {
 	owned(buf_fini) struct buf text = { 0 };
 
-	for (int done = 0; done <= 1; done++)
+	for (int done = 0; done <= !w->is_brief; done++)
 		for (uint32_t i = 0; i < w->count; i++)
 			if ((w->v[i].state == PROGRESS_DONE) == done)
 				buf_printf(&text, "%s\n", line_of(&w->v[i], a));
@@ -593,6 +597,8 @@ stack_wait(struct cli *cli, const struct stack_options *o, const char *name,
 		.name = name,
 		.entry = answer->entry,
 		.show = !o->is_quiet && (is_start || o->format == NULL),
+		.is_brief =
+			mode == AFTER_DEPLOYMENT && report_is_brief(o, answer),
 		.is_start = is_start,
 		.is_up = !o->lists_details,
 		.is_plain = cli->out_tty || !str_starts(o->command, "stack "),
@@ -604,7 +610,7 @@ stack_wait(struct cli *cli, const struct stack_options *o, const char *name,
 				     (struct follow_style){
 					     w.show, w.show && !w.is_up,
 					     w.is_plain ? "ready" : "converged",
-					     w.wait.timeout_ns });
+					     w.wait.timeout_ns, w.is_brief });
 	choose_members(&w, answer);
 	if (cli_filters(cli, stack_filters(cli, &none, name), &filters, &e) < 0)
 		return cli_fail_err(cli, &e);

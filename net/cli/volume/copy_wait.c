@@ -63,6 +63,8 @@ show_progress(struct watch *w, const char *what, uint64_t done, uint64_t total,
 			       "timed out after %s; the managers will "
 			       "continue: see \"%s\"",
 			       what, w->of->see);
+	if (w->wait.now_ns - w->wait.began_ns < w->of->silent_ns)
+		return WAIT_RUNNING;
 	if (w->of->is_quiet || (done > 0 && !cli->out_tty &&
 				w->wait.now_ns < w->shown_ns + AMOUNT_NS))
 		return WAIT_RUNNING;

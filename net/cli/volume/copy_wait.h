@@ -25,6 +25,7 @@ struct copy_wait {
 	bool is_quiet;
 	int64_t timeout_ns; /* 0: none */
 	bool cancels;	    /* Ctrl-C cancels the fill, if it still can */
+	int64_t silent_ns;  /* a shorter wait shows no progress */
 };
 
 /* These return enum cli_exit. After CLI_OK, *ret is in the cli's arena. */

@@ -200,7 +200,7 @@ def test_a_project_is_the_same_from_any_computer():
         bob.put("conf/a", "two")
         said = bob.deploy()
         check_in("./db.conf differs from", said)
-        check("./conf" not in said, said)
+        check("volumes: ./conf" not in said, said)
         check(in_db(m, "cat /db.conf /conf/a /conf/own") == "minetwo",
               "only the file that no container has changed is replaced")
         in_db(m, "printf mine >/conf/a")

@@ -114,7 +114,8 @@ def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
         p = shop(c, {"data/large": "x" * 600000, "data/public/page": "hello"})
         write(p, **services)
         p.deploy()
-        check_in('set "x-protect: true"', p.swarm("up"))
+        p.swarm("up")
+        check_in('set "x-protect: true"', p.swarm("status", ok=None))
         write(p, True, **services)
         check_in("shop_web would keep using", p.swarm("up", "db", ok=False))
         check_in("swarm volume promote shop_data.dir", p.swarm("up"))
@@ -226,7 +227,7 @@ def test_a_restore_point_that_cannot_be_made_stops_the_deployment():
         write(p, db=db, web=service(environment={"VERSION": "2"}))
         check_in("cannot get a restore point", p.swarm("up", "web", ok=False))
         said = p.swarm("up", "web", "--accept", "data:restore-point")
-        check_in("Accepted: stack shop cannot get a restore point", said)
+        check("Accepted: data:restore-point\n" in said and "cannot get" not in said, said)
         check_in("data is not restored", said)
 
 
@@ -241,7 +242,7 @@ def test_a_deployer_ships_and_previews_a_project_with_paths():
         m, ci = c.hosts[0], c.user("ci", "deployer", "--stack", "shop", "--preview", "shop")
         m.swarm("up", "--archive", "-", "-p", "shop", stdin=archive("one"))
         m.swarm("exec", "shop_db", "sh", "-c", "printf rows >/d/rows")
-        check_in("If a host dies", ci.ssh("up --archive - -p shop", stdin=archive("two")))
+        check_in("If this version is bad", ci.ssh("up --archive - -p shop", stdin=archive("two")))
         ci.ssh("stack deploy --archive - --data-from shop shop-preview-1", stdin=archive("three"))
         for name, want in (("shop_db", "rowstwo"), ("shop-preview-1_db", "rowsthree")):
             check(m.swarm("exec", name, "cat", "/d/rows", "/conf/a") == want, name)

@@ -123,7 +123,6 @@ def test_a_migration_runs_when_it_is_needed_and_only_then():
 
 
 @long
-@of_stack_deploy
 def test_a_deployers_preview_has_the_level_that_up_has_given():
     project = {"x-swarm-meaning": "compose", "services": {
         "db": team_service(volumes=["./data:/d"]),

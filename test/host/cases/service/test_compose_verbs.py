@@ -158,7 +158,9 @@ def test_a_failed_deployment_does_not_make_a_scale_flag_permanent():
         compose(p, "up", "-d", ok=False)
         c.hosts[0].wait_running("shop_web", 2)
         write(p, web=service())
-        check_in("shop_web: 1/1", compose(p, "up", "-d"))
+        compose(p, "up", "-d")
+        check(c.hosts[0].ask("GET", "/services/shop_web").json()["Spec"]["Mode"]["Replicated"]["Replicas"] == 1,
+              "the flag has become permanent")
 
 
 def test_scale_with_no_recreate_adds_a_replica_and_ignores_edits():

@@ -109,8 +109,8 @@ def test_an_update_of_three_services_needs_few_requests():
         counter.lines.clear()
         status, said = on_terminal([SWARM, "-H", counter.host, *s.words(version(3))])
         check(status == 0 and len(counter.lines) <= 30, (said, counter.lines))
-        last_picture = said.rsplit("\033[3A", 1)[1].split("\033[J")[0]
-        check(last_picture == "".join(f"shop_{x}: 1/1 ready\033[K\r\n" for x in "abc"), said)
+        check(all(f"shop_{x}: " in said for x in "abc"), said)
+        check_in("A\033[Jshop is deployed", said)  # the live lines are gone
 
 
 @follows("deployment-rolled-back")
@@ -314,7 +314,7 @@ def test_a_slow_migration_shows_its_log_and_outlasts_the_timeout():
         s = Shop(c)
         s.up({"db": service(volumes=["rows:/d"])}, **top)
         slow = service("echo migrating; sleep 1000", volumes=["rows:/d"], healthcheck=check_up)
-        said = s.up({"db": slow}, "--timeout", "25s", ok=False, **top)
+        said = s.up({"db": slow}, "--timeout", "35s", ok=False, **top)
         check(said.count("  shop_db | migrating\n") == 1, said)
         check_in("roll back: swarm stack rollback shop", said)
         s.m.swarm("exec", "shop_db", "sh", "-c", ": >/d/done")

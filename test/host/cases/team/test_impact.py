@@ -246,7 +246,7 @@ def test_no_client_blanks_a_value_or_prints_one():
         for n in "12":
             said = a.user.deploy(project, **{".env": f"PW=hush{n}\nA=hush\nKEY=hush",
                                              "web.env": "B=hush"})
-        check_in("connections to shop_web will be held", said)
+        check_in("environment[URL]", said)
         a.run("ssh", "stack rollback shop")
         ci, viewer = c.user("ci", "deployer", "--stack", "shop"), c.user("vi", "viewer")
         said += ci.deploy(project, "--dry-run shop")

@@ -177,6 +177,15 @@ static const char *const unmarked[] = {
 	"ProxyStatus.Hangs",
 	/* Without them, a failed check is only a problem, as before. */
 	"CheckVerdict.Subjects",
+	/* They are set only after the upgrade is finished, and only for the
+	 * tasks of upgraded nodes. */
+	"Service.Refreshable", "Task.RefreshedAt", "TaskStatus.RefreshedAt",
+	"TaskStatus.RefreshErr",
+	/* Without them, a file bundle is shown under its secret's name, and new
+	 * files replace the tasks, as before. */
+	"Stack.Bundles", "StackBundle.Secret", "StackBundle.Path",
+	"StackBundle.IsFile", "StackBundle.Added", "Change.Path",
+	"Change.Refreshed",
 	/* They are only in a response, and an older client skips them. */
 	"StackEntry.Event", "StackEntry.RollbackTo",
 	"",
