@@ -104,8 +104,10 @@ prune(const struct parcels_update *u, const struct parcel *sorted,
       const char *folder, struct arena *a)
 {
 	DIR *dir = fs_open_dir(AT_FDCWD, arena_printf(a, ".%s", folder));
-	int r = dir != NULL ? 0 : -errno;
+	int r = 0;
 
+	if (dir == NULL)
+		return -errno;
 	for (const struct dirent *it; r == 0 && (it = readdir(dir)) != NULL;) {
 		const char *path = arena_printf(a, "%s/%s", folder, it->d_name);
 		const struct parcel_file *f = seed_find(sorted, path);
@@ -121,8 +123,7 @@ prune(const struct parcels_update *u, const struct parcel *sorted,
 		else if (f != NULL && !is_covered(u, path))
 			r = -EBUSY;
 	}
-	if (dir != NULL)
-		closedir(dir);
+	closedir(dir);
 	return r;
 }
 

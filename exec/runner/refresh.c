@@ -10,6 +10,7 @@
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -224,6 +225,7 @@ refresh_main(const char *dir)
 	struct err e, ignored;
 	int r;
 
+	(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
 	/* The next daemon orders it again. */
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	(void)unlink(file_of(&x, REFRESH_ERROR_FILE));

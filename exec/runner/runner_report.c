@@ -2,7 +2,6 @@
 #include <stdio.h>
 
 #include "core/base/mem.h"
-#include "core/base/str.h"
 #include "exec/log/files.h"
 #include "exec/os/fs.h"
 #include "exec/oci/order.h"

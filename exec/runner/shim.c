@@ -786,10 +786,8 @@ shim_main(int argc, char **argv, const struct net_hooks *net)
 		(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
 		return cleanup_main(argc - 1, argv + 1);
 	}
-	if (argc == 3 && strcmp(argv[1], "--refresh") == 0) {
-		(void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
+	if (argc == 3 && strcmp(argv[1], "--refresh") == 0)
 		return refresh_main(argv[2]);
-	}
 	if (argc != 2 || argv[1][0] != '/') {
 		fprintf(stderr,
 			"usage: swarm shim DIR (only the daemon runs this)\n");

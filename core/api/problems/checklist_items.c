@@ -8,6 +8,7 @@
 #include "core/model/follower.h"
 #include "core/model/host/encryption.h"
 #include "core/model/naming.h"
+#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 
 #define MANAGERS_MIN 3
@@ -222,7 +223,7 @@ is_missing_standbys(const struct audit *au, struct unmet_item *ret)
 {
 	const struct volumes data = checklist_data(au);
 	struct strings names = { 0 }, services = { 0 };
-	bool in_stack = false, is_protected = true;
+	bool in_stack = false, wants_standby = true;
 
 	for (uint32_t i = 0; i < data.count; i++) {
 		const struct service *s = claims_waiting(au->homes, data.v[i]);
@@ -232,7 +233,7 @@ is_missing_standbys(const struct audit *au, struct unmet_item *ret)
 		checklist_add(au, &names, data.v[i]->name);
 		checklist_add(au, &services, s->spec.name);
 		in_stack |= claims_stack(au->homes, data.v[i]) != NULL;
-		is_protected &= protect_is_on(&s->spec.labels);
+		wants_standby &= protection_of(&data.v[i]->labels).standbys > 0;
 	}
 	ret->text = arena_printf(au->a,
 				 "%s no standby: if the host fails, services "
@@ -249,7 +250,7 @@ is_missing_standbys(const struct audit *au, struct unmet_item *ret)
 				   "MOUNT,volume-label=" LABEL_STANDBY
 				   "=1 %s, where MOUNT is its --mount",
 				   checklist_argument(&services, "SERVICE"));
-	if (is_protected)
+	if (wants_standby)
 		ret->remedy =
 			state_count(au->homes->state, OBJECT_NODE) == 1
 				? "a standby needs another host: swarm node "

@@ -36,13 +36,13 @@ static const struct content_ref *
 find_use(const struct state *state, const char *stack, const char *secret)
 {
 	tags_each (struct service, s, state, SERVICES_OF_STACK, stack) {
-		const struct ref_list all = control_secret_list_of(
-			s->spec.task.container, OBJECT_SECRET);
+		const struct container_spec *c = s->spec.task.container;
 
-		for (uint32_t i = 0; i < all.count; i++)
-			if (all.v[i].is_parcel && all.v[i].file != NULL &&
-			    str_eq(all.v[i].name, secret))
-				return &all.v[i];
+		for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++)
+			if (c->secrets.v[i].is_parcel &&
+			    c->secrets.v[i].file != NULL &&
+			    str_eq(c->secrets.v[i].name, secret))
+				return &c->secrets.v[i];
 	}
 	return NULL;
 }

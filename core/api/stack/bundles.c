@@ -109,12 +109,12 @@ bundles_are_stale(const struct state *state, const struct service *s)
 static const struct content_ref *
 ref_to(const struct service_spec *s, const char *secret)
 {
-	const struct ref_list all =
-		control_secret_list_of(s->task.container, OBJECT_SECRET);
+	const struct container_spec *c = s->task.container;
 
-	for (uint32_t i = 0; i < all.count; i++)
-		if (all.v[i].is_parcel && str_eq(all.v[i].name, secret))
-			return &all.v[i];
+	for (uint32_t i = 0; c != NULL && i < c->secrets.count; i++)
+		if (c->secrets.v[i].is_parcel &&
+		    str_eq(c->secrets.v[i].name, secret))
+			return &c->secrets.v[i];
 	return NULL;
 }
 

@@ -114,17 +114,16 @@ put_text(struct loader *l, struct doc *map, const char *key, const char *text)
 		l->a);
 }
 
-/* follows is the server's name, if it is in the job's own file. */
+/* follows is the base's name, if it is in the job's own file. */
 static int
-derive_job(struct loader *l, const struct doc *server, struct doc *job,
+derive_job(struct loader *l, const struct doc *base, struct doc *job,
 	   const char *follows)
 {
 	if (doc_get(doc_get(job, "deploy"), "mode") == NULL)
 		put_text(l, doc_get(job, "deploy"), "mode", "replicated-job");
 	if (follows != NULL)
 		put_text(l, job, COMPOSE_FOLLOWS_KEY, follows);
-	return load_put_over(l, "services", without_server_keys(l, server),
-			     job);
+	return load_put_over(l, "services", without_server_keys(l, base), job);
 }
 
 /* ---- all services -------------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include "core/compose/wording.h"
 
 #define FIELD_FORCE "TaskTemplate.ForceUpdate"
+#define PROJECT_LABELS "Labels[swarm.project."
 #define KEYS_MAX 4 /* in the line of a service */
 
 struct report {
@@ -125,6 +126,20 @@ is_setting(const char *path)
 	       !str_eq(path, FIELD_TASKS) && !str_eq(path, FIELD_UPDATE_STATE);
 }
 
+/* Some fields have no key in the file. The position in a list says little. */
+static const char *
+key_shown(const struct stack_field *f, const char *key, struct arena *a)
+{
+	const char *index = strrchr(key, '[');
+
+	if (str_eq(key, f->path) || str_starts(f->path, PROJECT_LABELS))
+		return "other settings";
+	if (index != NULL &&
+	    str_eq(index + 1 + strspn(index + 1, "0123456789"), "]"))
+		return arena_strndup(a, key, (size_t)(index - key));
+	return key;
+}
+
 /* Returns the keys of the compose file that have changed: "image, ports". */
 static const char *
 keys_of(const struct stack_change *c, struct arena *a)
@@ -138,9 +153,7 @@ keys_of(const struct stack_change *c, struct arena *a)
 
 		if (key != NULL && is_setting(f->path) &&
 		    !(c->is_refreshed && str_eq(f->path, FIELD_FILES)))
-			strings_add(&keys, a,
-				    str_eq(key, f->path) ? "other settings"
-							 : key);
+			strings_add(&keys, a, key_shown(f, key, a));
 	}
 	if (keys.count <= KEYS_MAX)
 		return joined(&keys, ", ", a);

@@ -357,7 +357,7 @@ draw(struct stack_watch *w, struct arena *a)
 {
 	owned(buf_fini) struct buf text = { 0 };
 
-	for (int done = 0; done <= !w->is_brief; done++)
+	for (int done = 0; done < (w->is_brief ? 1 : 2); done++)
 		for (uint32_t i = 0; i < w->count; i++)
 			if ((w->v[i].state == PROGRESS_DONE) == done)
 				buf_printf(&text, "%s\n", line_of(&w->v[i], a));
