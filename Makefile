@@ -217,7 +217,7 @@ $(SKEWED): $(SKEWED).o
 shim-tables: $(call libs,$(FOLDERS))
 	$(Q)$(CC) $(LDMODE) $(LAYOUT) -o $(B)/$@ \
 		-Wl,-S,--defsym=main=child_shim,--unresolved-symbols=ignore-all \
-		-Wl,--wrap=prepare_main,--wrap=cleanup_main \
+		-Wl,--wrap=prepare_main,--wrap=cleanup_main,--wrap=refresh_main \
 		-Wl,--start-group $^ -Wl,--end-group $(LDLIBS)
 	$(Q)! $(TOOLS)objdump -t $(B)/$@ | grep ' O .data.rel.ro.others'
 build-host: $(if $(LAYOUT),shim-tables)
