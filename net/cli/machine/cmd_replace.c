@@ -344,7 +344,7 @@ cmd_node_replace(struct cli *cli, const struct parsed *p)
 
 const struct command node_replace_commands[] = {
 	{ "node replace", NULL, "[OPTIONS] LOST NEW",
-	  "Recover the data of a lost node, and give its place to a new one",
+	  "Recover the data of a lost node, and give its role to a new one",
 	  "swarm node replace host2 host4",
 	  FLAGS(FLAG("force", 'f', FLAG_BOOL,
 		     "Confirm that the lost host is powered off, without a "

@@ -35,7 +35,7 @@
 
 /* ---- target.c ------------------------------------------------------------ */
 
-struct snapshot {
+struct stored_backup {
 	uint64_t serial; /* the true order */
 	const char *id;
 	struct strings tags;
@@ -52,7 +52,7 @@ struct snapshot {
 };
 struct repository {
 	const char *name;
-	LIST_OF(struct snapshot *) snapshots;
+	LIST_OF(struct stored_backup *) snapshots;
 };
 struct target {
 	LIST_OF(struct repository *) repositories;
@@ -71,10 +71,10 @@ struct target *target_named(struct world *w, const char *repository);
 struct target *target_seen(struct host *h, const char *repository);
 /* These return NULL if there is none. */
 struct repository *target_repository(const struct target *t, const char *name);
-struct snapshot *target_last_good(const struct repository *r);
+struct stored_backup *target_last_good(const struct repository *r);
 struct repository *target_create(struct world *w, struct target *t,
 				 const char *name);
-struct snapshot *target_store(struct host *h, struct repository *r);
+struct stored_backup *target_store(struct host *h, struct repository *r);
 void target_disturb(struct world *w);
 void target_heal(struct world *w);
 
@@ -94,17 +94,17 @@ struct program {
 	uint64_t inode;
 	struct files began; /* at its start */
 	int64_t began_at;
-	struct bytes state;	   /* from the API */
-	struct snapshot *snapshot; /* that it has stored or restored */
+	struct bytes state;		/* from the API */
+	struct stored_backup *snapshot; /* that it has stored or restored */
 	struct strings lines;
 };
 struct program *program_of(struct world *w, const char *task_id); /* or NULL */
 void program_say(struct program *p, const char *fmt, ...) printf_like(2, 3);
 /* Returns the state that "swarm init --restore" chooses, or NULL. */
-const struct snapshot *restic_fetch_state(struct world *w);
+const struct stored_backup *restic_fetch_state(struct world *w);
 /* These return NULL, or why they fail. */
 const char *program_read(struct program *p, struct files *ret);
-const char *program_write(struct program *p, const struct snapshot *s);
+const char *program_write(struct program *p, const struct stored_backup *s);
 const char *restic_play(struct program *p);
 
 /* ---- rules.c ------------------------------------------------------------- */
@@ -117,7 +117,7 @@ struct assurance {
 };
 void backup_check_write(struct program *p);
 void backup_check_forget(struct program *p, const struct repository *r,
-			 const struct snapshot *s);
+			 const struct stored_backup *s);
 /* Each volume needs a backup from this time on. */
 void backup_check_lapse(struct world *w, int64_t since);
 

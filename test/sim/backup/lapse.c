@@ -38,7 +38,8 @@ static void
 damage_all(struct world *w, struct target *t)
 {
 	for (uint32_t i = 0; i < t->repositories.count; i++) {
-		struct snapshot *s = target_last_good(t->repositories.v[i]);
+		struct stored_backup *s =
+			target_last_good(t->repositories.v[i]);
 
 		if (s != NULL && dice(w, 2) == 0)
 			s->is_damaged = true;

@@ -238,7 +238,7 @@ branch(struct data *d, struct files f)
 }
 
 const char *
-program_write(struct program *p, const struct snapshot *s)
+program_write(struct program *p, const struct stored_backup *s)
 {
 	const char *why = str_empty(p->order.folder) ? NULL : make_folder(p);
 	struct copy *c = copies_get(p->host, p->inode);

@@ -49,7 +49,7 @@ list(struct world *w, const struct repository *from)
 	struct backup_snapshots all = { 0 };
 
 	for (uint32_t i = 0; from != NULL && i < from->snapshots.count; i++) {
-		const struct snapshot *s = from->snapshots.v[i];
+		const struct stored_backup *s = from->snapshots.v[i];
 
 		if (!s->is_deleted)
 			*array_push(&all, backup_arena(w)) =
@@ -60,7 +60,7 @@ list(struct world *w, const struct repository *from)
 	return all;
 }
 
-static struct snapshot *
+static struct stored_backup *
 find(const struct repository *in, const char *id)
 {
 	for (uint32_t i = 0; i < in->snapshots.count; i++)
@@ -76,10 +76,10 @@ create(struct restic *r, const char *name)
 		       ?: target_create(r->w, r->p->target, name);
 }
 
-static struct snapshot *
+static struct stored_backup *
 store(struct restic *r, struct repository *in, const char *tags)
 {
-	struct snapshot *s = target_store(r->p->host, in);
+	struct stored_backup *s = target_store(r->p->host, in);
 	struct arena *a = backup_arena(r->w);
 
 	world_trace(r->w, "target: %s gets %.8s: %s", in->name, s->id, tags);
@@ -154,7 +154,7 @@ read_back(struct restic *r)
 	r->facts.parts = r->o->parts;
 	for (uint32_t i = 0; r->o->parts > 0 && i < r->subject->snapshots.count;
 	     i++) {
-		const struct snapshot *s = r->subject->snapshots.v[i];
+		const struct stored_backup *s = r->subject->snapshots.v[i];
 
 		r->facts.is_damaged |=
 			s->is_damaged && !s->is_deleted && !s->is_repaired &&
@@ -167,7 +167,7 @@ static void
 repair(struct restic *r)
 {
 	for (uint32_t i = 0; i < r->subject->snapshots.count; i++) {
-		struct snapshot *s = r->subject->snapshots.v[i];
+		struct stored_backup *s = r->subject->snapshots.v[i];
 
 		if (s->is_damaged && !s->is_repaired)
 			*array_add(&s->tags, backup_arena(r->w)) = "repaired";
@@ -183,7 +183,7 @@ delete_old(struct restic *r)
 				backup_arena(r->w));
 
 	for (uint32_t i = 0; i < ids.count; i++) {
-		struct snapshot *s = find(r->subject, ids.v[i]);
+		struct stored_backup *s = find(r->subject, ids.v[i]);
 
 		if (reach(r) < 0)
 			return -EIO;
@@ -234,7 +234,7 @@ restore(struct restic *r)
 {
 	const struct backup_snapshot *chosen =
 		catalog_choose(&r->catalog, &r->e);
-	struct snapshot *s =
+	struct stored_backup *s =
 		chosen != NULL ? find(r->subject, chosen->id) : NULL;
 
 	if (s == NULL)
@@ -250,7 +250,7 @@ restore(struct restic *r)
 	return 0;
 }
 
-const struct snapshot *
+const struct stored_backup *
 restic_fetch_state(struct world *w)
 {
 	const struct target *t = target_named(w, w->backups->where);

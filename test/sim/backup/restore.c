@@ -12,12 +12,12 @@
 #define BOOT_S 3
 #define JOIN_S 8
 
-static const struct snapshot *
+static const struct stored_backup *
 last_state(struct world *w)
 {
-	const struct snapshot *good = target_last_good(target_repository(
+	const struct stored_backup *good = target_last_good(target_repository(
 		target_named(w, w->backups->where), series_state.repository));
-	const struct snapshot *s = restic_fetch_state(w);
+	const struct stored_backup *s = restic_fetch_state(w);
 
 	if (good == NULL || good->is_damaged || (s != NULL && s->is_damaged))
 		return NULL;
@@ -139,7 +139,7 @@ expect_backups(struct world *w, const struct state *st)
 	for (size_t i = 0; i < all.count; i++) {
 		const struct volume_object *o = all.v[i];
 		const struct backup_series *x = series_of_volume(st, o);
-		const struct snapshot *s =
+		const struct stored_backup *s =
 			x != NULL && x->good_at != 0
 				? target_last_good(target_repository(
 					  t, x->of.repository))

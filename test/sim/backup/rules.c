@@ -24,7 +24,7 @@ repository_of(struct world *w, const struct state *st,
 static void
 note_start(struct world *w, const struct state *st, const struct backup_job *j)
 {
-	const struct snapshot *good =
+	const struct stored_backup *good =
 		target_last_good(repository_of(w, st, &j->of));
 	struct host *h = tables_host(w, st, j->node_id);
 	struct assurance p = { data_keep(w, j->head.id), .serial = 0 };
@@ -86,7 +86,8 @@ check_good(struct world *w, const struct backup_job *j)
 }
 
 static bool
-is_undone(struct world *w, const struct backup_job *j, const struct snapshot *s)
+is_undone(struct world *w, const struct backup_job *j,
+	  const struct stored_backup *s)
 {
 	const struct turns *t = rules_turns(w, j->as);
 
@@ -104,7 +105,7 @@ check_restored(struct world *w, const struct state *st,
 	       const struct backup_job *j)
 {
 	const struct program *p = program_of(w, j->restic_id);
-	const struct snapshot *s = p != NULL ? p->snapshot : NULL;
+	const struct stored_backup *s = p != NULL ? p->snapshot : NULL;
 	const struct copy *c = s != NULL ? copies_get(p->host, p->inode) : NULL;
 
 	if (s != NULL && is_undone(w, j, s))
@@ -169,7 +170,7 @@ backup_check_change(struct host *h, const struct change *c)
 /* The user keeps at least the last two. */
 void
 backup_check_forget(struct program *p, const struct repository *r,
-		    const struct snapshot *s)
+		    const struct stored_backup *s)
 {
 	if (s->cluster != p->cluster)
 		world_fail(
@@ -239,7 +240,7 @@ is_protected(struct world *w, const struct volume_object *o, int64_t since)
 	const struct target *t = target_named(w, w->backups->where);
 
 	for (uint32_t i = 0; i < t->repositories.count; i++) {
-		const struct snapshot *s =
+		const struct stored_backup *s =
 			target_last_good(t->repositories.v[i]);
 
 		if (s != NULL && str_eq(s->volume_id, o->head.id) &&

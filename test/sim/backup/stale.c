@@ -87,7 +87,7 @@ could_know(struct world *w, const struct state *st, const struct stale *x)
 	r = target_repository(target_named(w, w->backups->where),
 			      s->of.repository);
 	for (uint32_t i = 0; r != NULL && i < r->snapshots.count; i++) {
-		const struct snapshot *b = r->snapshots.v[i];
+		const struct stored_backup *b = r->snapshots.v[i];
 
 		if (b->is_good && b->serial > x->after &&
 		    b->serial <= x->until && str_eq(b->volume_id, x->copy.id))

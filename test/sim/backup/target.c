@@ -59,7 +59,7 @@ target_repository(const struct target *t, const char *name)
 	return NULL;
 }
 
-struct snapshot *
+struct stored_backup *
 target_last_good(const struct repository *r)
 {
 	for (uint32_t i = r != NULL ? r->snapshots.count : 0; i > 0; i--)
@@ -77,10 +77,10 @@ target_create(struct world *w, struct target *t, const char *name)
 	return *array_push(&t->repositories, backup_arena(w)) = r;
 }
 
-struct snapshot *
+struct stored_backup *
 target_store(struct host *h, struct repository *r)
 {
-	struct snapshot *s = arena_alloc(backup_arena(h->w), sizeof(*s));
+	struct stored_backup *s = arena_alloc(backup_arena(h->w), sizeof(*s));
 
 	s->serial = ++h->w->backups->targets->last_serial;
 	s->id = arena_printf(backup_arena(h->w), "%08x", (unsigned)s->serial);
@@ -94,7 +94,7 @@ damage(struct world *w, const struct target *t)
 {
 	const struct repository *r =
 		t->repositories.v[dice(w, t->repositories.count)];
-	struct snapshot *s;
+	struct stored_backup *s;
 
 	if (r->snapshots.count == 0)
 		return;
