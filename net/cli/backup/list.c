@@ -365,8 +365,7 @@ const struct command backup_list_commands[] = {
 	  FLAGS(FILTER('f', "name and state"), LIST_FORMAT, IDS_ONLY), 0, 0, 0,
 	  cmd_backup_jobs },
 	{ "backup ls", "backup list", "[OPTIONS] [STACK|SERVICE:PATH]",
-	  "List an application's backups and restore points, or backed-up "
-	  "files",
+	  "List an application's backups, or the files in one",
 	  "swarm backup ls shop", FLAG_ARRAY(ls_flags), 0, 1, 0,
 	  cmd_backup_ls },
 	{ 0 },
