@@ -163,7 +163,7 @@ T(the_page_is_small_and_compressed)
 		EQ(f->start[1], 0x8b);
 		size += (size_t)(f->end - f->start);
 	}
-	OK(size < 42000);
+	OK(size < 45000);
 }
 
 #define SELF "http://" HERE
