@@ -75,7 +75,7 @@ test_of(const struct background *b, const struct stack_times *t,
 		    later->time <= tree_time(d, "StartedAt"))
 			return "";
 	if (!str_empty(tree_str(d, "Err")))
-		return "failed";
+		return "not passed"; /* it may also have been cancelled */
 	return str_eq(tree_str(d, "Phase"), "ended") ? "passed" : "running";
 }
 
