@@ -5,6 +5,8 @@ stacks  20 stacks and 50 volumes, then 200 and 500. All have backups, drills and
 year    3,000 deployments, each with a new image, secret and config
 rest    ten stacks with x-protect on three hosts, whose data nobody writes to;
         the argument is another level than true
+writes  what ten such stacks with automatic failover write to each host's own ext4,
+        including its journal. Ten minutes include each recurring job.
 
 Times are processor times. A receiver has the leader look for problems."""
 import collections
@@ -25,7 +27,7 @@ import data
 import hosts
 import registry
 import routes
-from cluster import NET, Cluster, cgroups_of
+from cluster import NET, Cluster, DiskCluster, cgroups_of, run
 from hosts import say
 from node import check, wait_for
 from tasks import pss_kib
@@ -212,17 +214,23 @@ def watch(paths, mask):
     return count
 
 
-def rest(level=True):
+def deploy_resting(c, m, level):
+    """Returns the names of the stacks."""
     names = [f"s{i}" for i in range(hosts.size(10, 1))]
     db = service("[ -e /data/rows ] || busybox seq 1000000 >/data/rows; "
                  "exec sleep 1d 3<>/data/rows", volumes=["data:/data"])
+    for name in names:
+        deploy(m, name, {"x-protect": level, "volumes": {"data": {}},
+                         "services": {"db": db, "web": site(name)}})
+    for name in names:
+        data.standby(c, name + "_data")
+    return names
+
+
+def rest(level=True):
     with Cluster(managers=3) as c:
         m = prepare(c)
-        for name in names:
-            deploy(m, name, {"x-protect": level, "volumes": {"data": {}},
-                             "services": {"db": db, "web": site(name)}})
-        for name in names:
-            data.standby(c, name + "_data")
+        names = deploy_resting(c, m, level)
         wait_for("each stack has had its first drill", lambda: hosts.QUICK or m.swarm(
             "backup", "drills").count("passed") == len(names), 900)
         time.sleep(SETTLE_S)
@@ -235,9 +243,35 @@ def rest(level=True):
         time.sleep(2 * IDLE_S)
         most_ms = max(h.cpu_ms() - ms for h, ms in zip(c.hosts, before))
         say("at rest: the busiest host", f"{most_ms / (2 * IDLE_S) / 10:.2f} % of a core",
-            "at most 1")
+            "at most 0.3")
         say("at rest: reads of the data", reads(), "at most 0")
         say("at rest: freezes", freezes(), "at most 0")
         data.put(files[0], b"new rows")
         wait_for("a read is seen after a write", reads, 90)
         wait_for("a freeze is seen after a write", freezes, 90)
+
+
+def written_bytes(h):
+    device = os.stat(h.root).st_dev
+    with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat") as f:
+        return int(f.read().split()[6]) * 512
+
+
+def writes():
+    seconds, step_s = int(os.environ.get("CALM_S", hosts.size(600, 10))), 10
+    with DiskCluster(managers=3) as c:
+        m = routes.prepare(c, newer=False)
+        m.swarm("update", "--acme-url", "off")
+        data.load(c)
+        deploy_resting(c, m, "failover")
+        time.sleep(SETTLE_S)
+        for h in c.hosts:
+            run("sync", "-f", h.root)
+        samples = [[written_bytes(h) for h in c.hosts]]
+        for _ in range(seconds // step_s):
+            time.sleep(step_s)
+            samples.append([written_bytes(h) for h in c.hosts])
+    busiest = max(zip(*samples), key=lambda x: x[-1] - x[0])
+    print(f"# kB in each {step_s} s:", *((y - x) // 1000 for x, y in zip(busiest, busiest[1:])))
+    say("at rest: writes of the busiest host",
+        f"{(busiest[-1] - busiest[0]) / seconds * 86400 / 1e6:.0f} MB a day", "at most 50")

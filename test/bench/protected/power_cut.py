@@ -3,8 +3,10 @@ which has "x-protect: failover" and default settings.
 
 primary  the shop's host loses its power: the time until an order is confirmed again,
          and the time span of the confirmed orders that are lost
-standby  the standby's host loses its power: the longest freeze of the shop"""
+standby  the standby's host loses its power: the longest freeze of the shop
+demo     the power cut of "make demo", in a cluster that is only seconds old"""
 import os
+import re
 import statistics
 import time
 
@@ -94,3 +96,10 @@ def cut_standby(c, victim):
 def standby():
     for leads, runs in each_case("standby", hosts.rounds(3), cut_standby).items():
         say(f"standby: {CASES[leads]}: longest freeze", f"{max(runs):.2f} s", "at most 0")
+
+
+def demo():
+    runs = [float(re.search(r"([\d.]+) s\b.*the site answers again", hosts.command(
+        os.path.join(hosts.ROOT, "etc/demo.sh")))[1]) for _ in range(hosts.rounds(3))]
+    print("# seconds:", *runs)
+    say("demo: until the site answers", f"{statistics.median(runs):.1f} s", "at most 8")
