@@ -129,9 +129,12 @@ looks_update_fact(struct volume_report *r, const struct volume_order *o,
 {
 	const struct volume_fact *had =
 		volume_report_copy(r, COPY_STANDBY, o->id, 0);
-	const struct volume_fact *now =
-		volume_report_copy(found, COPY_STANDBY, o->id, 0);
+	const struct volume_fact *now = NULL;
 
+	/* A job's facts are not sorted. */
+	for (uint32_t i = 0; i < found->facts.count; i++)
+		if (str_eq(found->facts.v[i].id, o->id))
+			now = &found->facts.v[i];
 	if (now == NULL || now->as_of <= 0 || had == NULL || !had->complete ||
 	    had->epoch != o->epoch)
 		return false;
