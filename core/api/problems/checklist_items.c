@@ -8,7 +8,6 @@
 #include "core/model/follower.h"
 #include "core/model/host/encryption.h"
 #include "core/model/naming.h"
-#include "core/model/stack/behavior.h"
 #include "core/model/stack/protect.h"
 
 #define MANAGERS_MIN 3
