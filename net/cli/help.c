@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/str.h"
+#include "core/model/settings.h"
 
 #define PROGRAM_HEAD                                                           \
 	"Usage:  swarm [OPTIONS] COMMAND\n\n"                                  \
@@ -361,20 +362,21 @@ put_aliases(FILE *out, const struct command *c)
 }
 
 static bool
-has_flag(const struct command *c, const char *name)
+is_setting(const char *flag)
 {
-	for (size_t i = 0; i < c->flag_count; i++)
-		if (str_eq(c->flags[i].name, name))
+	const struct setting *s;
+
+	for (size_t i = 0; (s = settings_at(i)) != NULL; i++)
+		if (s->owner == OF_CLUSTER && str_eq(s->flag, flag))
 			return true;
 	return false;
 }
 
-/* Most flags of "init" are settings that can be changed later, and would hide
- * those that cannot. */
+/* Half of the flags of "init" are settings that can be changed later, and would
+ * hide the others. */
 static void
 put_init_flags(FILE *out, const struct command *c, int width)
 {
-	const struct command *update = command_find("update");
 	owned(buf_fini) struct buf later = { 0 };
 	const struct flag *rows[FLAGS_MAX];
 	const size_t count = shown(c->flags, c->flag_count, rows);
@@ -382,7 +384,7 @@ put_init_flags(FILE *out, const struct command *c, int width)
 	size_t own_count = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (has_flag(update, rows[i]->name))
+		if (is_setting(rows[i]->name))
 			buf_printf(&later, "%s--%s", later.len > 0 ? ", " : "",
 				   rows[i]->name);
 		else
