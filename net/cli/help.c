@@ -372,26 +372,22 @@ is_setting(const char *flag)
 	return false;
 }
 
-/* Half of the flags of "init" are settings that can be changed later, and would
- * hide the others. */
+/* Half of the flags of "init" are settings that can be changed later. They come
+ * last, so that they do not hide the others. */
 static void
 put_init_flags(FILE *out, const struct command *c, int width)
 {
-	owned(buf_fini) struct buf later = { 0 };
-	const struct flag *rows[FLAGS_MAX];
-	const size_t count = shown(c->flags, c->flag_count, rows);
-	struct flag own[FLAGS_MAX];
-	size_t own_count = 0;
+	struct flag own[FLAGS_MAX], later[FLAGS_MAX];
+	size_t own_count = 0, later_count = 0;
 
-	for (size_t i = 0; i < count; i++)
-		if (is_setting(rows[i]->name))
-			buf_printf(&later, "%s--%s", later.len > 0 ? ", " : "",
-				   rows[i]->name);
+	for (size_t i = 0; i < c->flag_count && i < FLAGS_MAX; i++)
+		if (is_setting(c->flags[i].name))
+			later[later_count++] = c->flags[i];
 		else
-			own[own_count++] = *rows[i];
+			own[own_count++] = c->flags[i];
 	put_flags(out, "Options", own, own_count, width);
-	fputs("\nSettings, which 'swarm update --help' explains:\n  ", out);
-	put_wrapped(out, buf_cstr(&later), 2, width - 1);
+	put_flags(out, "Settings, which 'swarm update' can change later", later,
+		  later_count, width);
 }
 
 static void
