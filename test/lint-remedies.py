@@ -13,7 +13,7 @@ TOKEN = re.compile(rf"/\*.*?\*/|{STRING}|'(?:\\.|[^'\\])*'|[(),]", re.S)
 CONVERSION = re.compile(r"%%|%[-0-9.*]*[a-z]*?[sudxcgfo]")
 # The volume subcommands that accept a bind mount, up to their operand.
 COMMAND = re.compile(r"swarm volume (abandon|backups?|clone|promote|restore|rm --former)"
-                     r"( --together)? $")
+                     r"( --together| --alone)? $")
 
 
 def calls(source: str) -> Iterator[list[tuple[int, int]]]:

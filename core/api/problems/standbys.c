@@ -35,9 +35,9 @@ static const char *
 promotion(const struct search *s, const struct volume_object *o,
 	  const struct standby_group *g, const struct node_object *standby)
 {
-	const char *name = shell_word_show(s->a, group_name(g, o));
-	const char *command =
-		arena_printf(s->a, "swarm volume promote %s", name);
+	const char *name = group_name(g, o);
+	const char *command = arena_printf(s->a, "swarm volume promote %s",
+					   shell_word_show(s->a, name));
 
 	for (uint32_t i = 0; i < g->volumes.count; i++)
 		if (takeover_may_leave_writer(s->homes, g->volumes.v[i],
@@ -45,7 +45,8 @@ promotion(const struct search *s, const struct volume_object *o,
 			return arena_printf(
 				s->a,
 				", power off %s and run: %s --accept data:%s",
-				node_name(g->cargo.from), command, name);
+				node_name(g->cargo.from), command,
+				shell_word_show(s->a, name));
 	return arena_printf(s->a, ": %s", command);
 }
 

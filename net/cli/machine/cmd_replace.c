@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 
+#include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "net/cli/format.h"
@@ -155,6 +156,7 @@ static int
 check_volume(const struct replacing *w, const json_t *v, struct err *e)
 {
 	const char *name = tree_str(v, "Name");
+	struct arena *a = &w->cli->arena;
 
 	if (way_of(v) == WAY_NONE)
 		return err_set(
@@ -162,7 +164,8 @@ check_volume(const struct replacing *w, const json_t *v, struct err *e)
 			"%s has neither a standby nor a backup: to start "
 			"its services without it, first run \"swarm "
 			"volume abandon %s --on %s\"",
-			name, name, name_of(w->lost));
+			name, shell_word_show(a, name),
+			shell_word_show(a, name_of(w->lost)));
 	if (way_of(v) == WAY_BACKUP && newer_partner(w, v) != NULL)
 		return err_set(e, -EEXIST,
 			       "the backup of %s is older than %s, which has "
@@ -170,7 +173,7 @@ check_volume(const struct replacing *w, const json_t *v, struct err *e)
 			       "backup restore %s\", or only the lost one with "
 			       "\"swarm volume restore --alone %s\"",
 			       name, tree_str(newer_partner(w, v), "Name"),
-			       tree_str(v, "Stack"), name);
+			       tree_str(v, "Stack"), shell_word_show(a, name));
 	return 0;
 }
 
