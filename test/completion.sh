@@ -160,7 +160,7 @@ is 'shop' stack deploy ''
 is 'cert db' service update --secret-add ''
 is 'cert db' service create --secret ''
 is 'site' service update --config-rm ''
-is 'activate add demote drain inspect ls pause promote ps reboot rm update' node ''
+is 'activate add demote drain inspect ls pause promote ps reboot replace rm update' node ''
 is 'connect create disconnect inspect ls prune rm' network ''
 is 'back' network rm ba
 is '' network create ba

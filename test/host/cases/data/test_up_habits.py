@@ -10,7 +10,7 @@ import backups
 import registry
 from cluster import Cluster
 from data import IMAGE, home, load_declaring, standby
-from node import check, check_in, long, of_stack_deploy, wait_for
+from node import check, check_in, long, wait_for
 from project import Project
 from team import Team, image, tar
 from team import service as team_service
