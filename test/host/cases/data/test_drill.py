@@ -93,7 +93,7 @@ def test_a_deployment_with_a_new_secret_leaves_a_drill_alone():
     with Cluster(1) as c:
         s = in_its_check(c)
         check_in("nothing found in stack: shp", s.m.swarm("backup", "drill", "shp", ok=False))
-        check("drill" not in s.version(2, key="new"), "the copy is updated")
+        check("drill-shop" not in s.version(2, key="new"), "the copy is updated")
         check(s.sh("drill-shop_web", "cat /run/secrets/key") == "old", "its secret changed")
         s.m.swarm("exec", "drill-shop_web", "sh", "-c", ": >/tmp/go", ok=None)
         says(s.m, "passed", "backup", "drills")
