@@ -46,6 +46,7 @@ T(tasks_of_a_similar_age_share_their_looks)
 
 	init(&h);
 	for (int i = 0; i < 3; i++) {
+		object_unref(h.task);
 		h.task = task_new((const char *[]){ "t1", "t2", "t3" }[i], 1);
 		h.task->service_labels =
 			kvs_with(&h.task->service_labels, object_arena(h.task),
