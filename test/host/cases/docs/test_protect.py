@@ -97,7 +97,7 @@ class Tutorial(guide.LaptopReader):
         first.swarm("config", "create", "ca", self.ca.ca)
         first.swarm("update", "--acme-url", acme.URL, "--acme-ca", "ca",
                     "--backup-image", backups.IMAGE)
-        self.zone.records[NAME, acme.A] = first.ip
+        self.zone.records[NAME, acme.A] = [h.ip for h in self.members]
 
     # ---- what must hold ----
 
