@@ -605,7 +605,7 @@ cancel(struct backup_job *j)
 		j->policy.after = NULL;
 }
 
-/* A job that has ended is removed, and so is one that fetches files. */
+/* Removes the job instead if it has ended, or if it fetches files. */
 static void
 control_backup_job_cancel(struct control *c)
 {

@@ -17,7 +17,7 @@ add_mounts(struct homes_view *v, const struct service *s,
 				    .is_global = mode_is_per_node(
 					    mode_of(&s->spec)) };
 
-	/* Of several stacks, the first one that writes is the owner. */
+	/* A shared volume belongs to the first stack that writes to it. */
 	if (str_empty(stack) ||
 	    (to->stack != NULL && !str_eq(to->stack, stack) &&
 	     (to->is_data || !src->writes)))

@@ -30,7 +30,7 @@ struct closed_copy {
 void closed_copy_service(struct closed_copy *w, const struct service_spec *real,
 			 const struct strings *unnamed,
 			 struct service_spec *spec);
-/* Returns the labels, with the one that names the copy's stack. */
+/* Returns the labels, with the stack label set to the copy's stack. */
 struct kvs closed_copy_label(const struct closed_copy *w,
 			     const struct kvs *labels);
 

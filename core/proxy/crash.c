@@ -2,7 +2,7 @@
  * crash.c - a proxy that crashes is replaced within seconds, but has closed all
  * connections of its node. So its task stays for an hour, with its log, as a
  * PROXY_CRASHED, and is reported as a problem for that time. A node keeps only
- * its latest two, which show the verdict whether its proxies keep crashing.
+ * its latest two, so that the verdict can recognize repeated crashes.
  */
 #include <stdlib.h>
 #include <string.h>

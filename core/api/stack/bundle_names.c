@@ -122,7 +122,7 @@ describe_files(struct stack_work *w, struct stack_change *x)
 		};
 }
 
-/* Replaces a service's fields about bundles by one that names them. */
+/* Replaces a service's fields about bundles by a single field of names. */
 static void
 describe_service(struct stack_work *w, struct stack_change *x)
 {

@@ -35,7 +35,7 @@ struct lease {
 	uint64_t ask_ms, wary_ms;
 	unsigned asks;	     /* since the last answer */
 	uint64_t doubted_ms; /* when asks reached DOUBTED */
-	bool is_unanswered;  /* as the leader is told */
+	bool is_unanswered;  /* as reported to the leader */
 	bool enforced, lapsed;
 	bool is_only; /* the copy has no other guard */
 };
