@@ -568,6 +568,30 @@ address_of(int task)
 	return v4;
 }
 
+static bool
+is_readable(int fd, int ms)
+{
+	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
+}
+
+/* The kernel adds an IPv6 address's local route in the background, which takes
+ * long while other network namespaces change. Until then, packets are lost. */
+static void
+await_local_route(const struct ip *ip)
+{
+	struct sockaddr_in6 sa = { .sin6_family = AF_INET6 };
+	socklen_t len = sizeof(sa);
+	int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	memcpy(&sa.sin6_addr, ip, sizeof(*ip));
+	OK(bind(fd, (struct sockaddr *)&sa, len) == 0);
+	OK(getsockname(fd, (struct sockaddr *)&sa, &len) == 0);
+	for (int i = 0; i < WAIT_MS / 10 && !is_readable(fd, 10); i++)
+		(void)!sendto(fd, "a", 1, 0, (struct sockaddr *)&sa, len);
+	OK(is_readable(fd, 0));
+	close(fd);
+}
+
 static void
 add_address(const struct ip *ip)
 {
@@ -579,6 +603,7 @@ add_address(const struct ip *ip)
 	a.link = link_find(nl, "lo", &e);
 	must(link_up(nl, a.link, &e), &e);
 	must(addr_add(nl, &a, &e), &e);
+	await_local_route(ip);
 }
 
 /* Simulates a host that is also the ingress network, with two tasks. */
@@ -629,12 +654,6 @@ report_tasks(enum standing first, enum standing second)
 	}
 	relay_tasks(relay, f.v, f.count);
 	mem_free(f.v);
-}
-
-static bool
-is_readable(int fd, int ms)
-{
-	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
 }
 
 /* Sends repeatedly until the task receives a datagram. */
