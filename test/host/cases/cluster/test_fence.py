@@ -8,10 +8,11 @@ import time
 import releases
 from cluster import Cluster
 from data import IMAGE, home, load, only_on, path, standby, standbys, with_standby
+from disk import Disk
 from node import CGROUP, Skipped, check, check_in, long, real_timeouts, wait_for
 from test_standby import LEASE_S, WORKERS
 
-# Each service stores the lines that it receives, and confirms them.
+# Each service stores and logs the lines that it receives, and confirms them.
 SERVICES = {"hosts": (7001, ["--network", "host"]),
             "port": (7002, ["--publish", "mode=host,published=7002,target=7002"])}
 
@@ -34,7 +35,8 @@ def start(c, mount=None):
             m.create("--name", name, "--no-resolve-image", "--restart-delay", "100ms", "--stop-signal", "KILL",
                      "--update-monitor", "100ms", *WORKERS, *flags,
                      "--mount", f"target=/d,source={with_standby(name, 'on-loss=standby')}",
-                     "--entrypoint", "busybox", IMAGE, "nc", "-ll", "-p", str(port), "-e", "busybox", "tee", "-a", "/d/orders")
+                     "--entrypoint", "busybox", IMAGE, "nc", "-ll", "-p", str(port), "-e",
+                     "busybox", "tee", "-a", "/d/orders", "/proc/1/fd/1")
     only_on(c, one, create)
     for name in SERVICES:
         check(standby(c, name, armed=True) is two, "the other worker has the standby")
@@ -72,6 +74,20 @@ def signal_supervisors(host, number):
         os.kill(pid, number)
 
 
+def check_fenced(old, new, established):
+    for name, connection in established.items():
+        wait_for(f"{name} fails over", lambda: serves(new, name), 60)
+        check(not confirms(connection, b"late\n"), f"{name} confirms on an established connection")
+        with open(path(old, name, "orders")) as f:
+            check("late" in f.read(), "the old container still runs, so only the kernel has stopped the answer")
+        check(not serves(old, name), f"{name} confirms on a new connection")
+
+
+def is_blocked(pid):
+    with open(f"/proc/{pid}/stat") as f:
+        return f.read().rpartition(") ")[2].startswith("D")
+
+
 def check_one_writer(mount=None, number=signal.SIGKILL):
     with Cluster(managers=1, workers=2) as c, contextlib.ExitStack() as stack:
         old, new = start(c, mount)
@@ -82,12 +98,7 @@ def check_one_writer(mount=None, number=signal.SIGKILL):
         else:
             old.pause()
         signal_supervisors(old, number)
-        for name, connection in established.items():
-            wait_for(f"{name} fails over", lambda: serves(new, name), 60)
-            check(not confirms(connection, b"late\n"), f"{name} confirms on an established connection")
-            with open(path(old, name, "orders")) as f:
-                check("late" in f.read(), "the old container still runs, so only the kernel has stopped the answer")
-            check(not serves(old, name), f"{name} confirms on a new connection")
+        check_fenced(old, new, established)
         old.inside("nft", "flush ruleset")
         check(not serves(old, "hosts"), "a firewall reload has removed the fence")
 
@@ -102,6 +113,27 @@ def test_a_primary_without_daemon_and_supervisors_confirms_nothing_after_the_fai
 @real_timeouts
 def test_the_same_holds_if_they_are_only_stopped():
     check_one_writer(number=signal.SIGSTOP)
+
+
+@long
+@real_timeouts
+def test_the_same_holds_if_they_are_blocked_on_a_disk():
+    with Cluster(managers=1) as c, contextlib.ExitStack() as stack:
+        m, host = c.hosts[0], c.host(boot=False)
+        # The logs are on the disk that hangs, and the volumes on another one.
+        root = Disk(host.dir + "/root.img", host.root, "300M")
+        volumes = Disk(host.dir + "/volumes.img", host.root + "/volumes", "300M")
+        c.mounts += [root.where, volumes.where]
+        host.boot().join(m)
+        c.host().join(m)
+        old, new = start(c)
+        established = {name: stack.enter_context(connect(old, name)) for name in SERVICES}
+        root.hang()
+        stack.callback(root.resume)
+        check(all(map(confirms, established.values())), "the primary confirms orders")
+        wait_for("the supervisors are blocked", lambda: all(map(is_blocked, old.supervisors().values())))
+        c.cut([old], [m, new])
+        check_fenced(old, new, established)
 
 
 @long
