@@ -65,6 +65,8 @@ struct packet {
 	/* The supervisors can extend it; in the answer: they may have to. */
 	bool is_short;
 	bool is_frozen; /* the lease has expired, as no answer has arrived */
+	/* The lease has expired, or this daemon has not had one yet. */
+	bool may_have_expired;
 };
 
 /* clang-format off */
@@ -78,7 +80,8 @@ LOCAL_TYPE(packet, "LeasePacket",
 	U64(asked_ms, "AskedMs", 6, 0),
 	U64(lease_ms, "LeaseMs", 7, 0),
 	BOOL(is_short, "IsShort", 8, 0),
-	BOOL(is_frozen, "IsFrozen", 9, OMIT));
+	BOOL(is_frozen, "IsFrozen", 9, OMIT),
+	BOOL(may_have_expired, "MayHaveExpired", 10, OMIT));
 #undef THIS
 /* clang-format on */
 
@@ -347,14 +350,11 @@ count_unheard(struct node *n, struct promise *p, bool is_frozen)
 }
 
 /* A disk that is reverted may bring back a standby that has taken over since.
- * Only the leader knows that, so frozen tasks wait for it like new ones. */
+ * Only the leader knows that, so an expired lease needs its order o. */
 static bool
-may_thaw(const struct node *n, const struct volume_order *o, uint64_t epoch)
+may_renew(const struct packet *q, const struct volume_order *o)
 {
-	const struct volume_gate *g = &n->volumes.gate;
-
-	return g->has_orders ? o != NULL && o->epoch == epoch
-			     : !g->awaits_orders;
+	return !q->may_have_expired || (o != NULL && o->epoch == q->epoch);
 }
 
 static void
@@ -366,8 +366,7 @@ take_request(struct node *n, const char *addr, struct packet q)
 	const struct volume_order *o = order_of(n, q.id);
 
 	if (p == NULL || !volume_fact_is(f, q.id, q.epoch) || !may_promise(f) ||
-	    !str_eq(q.standby, n->node_id) ||
-	    (q.is_frozen && !may_thaw(n, o, q.epoch)))
+	    !str_eq(q.standby, n->node_id) || !may_renew(&q, o))
 		return;
 	if (q.nonce != p->final_nonce)
 		p->final_nonce = 0;
@@ -547,6 +546,7 @@ ask(struct node *n, struct lease *l)
 				     ? l->until_ms
 				     : max_u64(l->until_ms, l->extension_ms)) <=
 				    n->now.mono_ms;
+	const bool may_have_expired = l->until_ms <= n->now.mono_ms;
 
 	if (disk_probe_fault(n) != NULL)
 		return;
@@ -566,8 +566,8 @@ ask(struct node *n, struct lease *l)
 		&(struct packet){ false, l->id, l->peer, l->epoch,
 				  n->volumes.leases.nonce, n->now.mono_ms,
 				  LEASE_MS, may_be_short(n, l),
-				  l->asks > UNANSWERED &&
-					  l->until_ms <= n->now.mono_ms });
+				  may_have_expired && l->asks > UNANSWERED,
+				  may_have_expired });
 }
 
 /* The leader then disarms the standby. If its order to drop the guard could not

@@ -4,7 +4,7 @@
 #include "test/sim/models.h"
 
 #define FAILOVER_S 30
-#define ALONE_S 10 /* less than a node waits for its orders */
+#define ALONE_S 30 /* more than a node waits for its orders */
 
 static void
 cut_from_managers(const struct host *h)
@@ -40,4 +40,8 @@ revert_try(struct world *w)
 	cut_between(old, new, false);
 	host_power_on(new);
 	(void)user_wait(w, ALONE_S); /* the rules notice a write */
+	/* A new daemon does not know that its tasks are frozen. */
+	host_crash(old);
+	host_start(old);
+	(void)user_wait(w, ALONE_S);
 }

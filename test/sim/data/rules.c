@@ -89,20 +89,6 @@ rules_mount(struct host *h, const struct container *c, const struct mounted *m)
 			   h->name, c->task_id, m->name);
 }
 
-/* If the new primary's disk is reverted to its standby, and no leader tells it
- * so, it grants leases again. Its own writes are gone then. */
-static bool
-is_takeover_undone(struct world *w, const struct copy *lost)
-{
-	for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-		if (h->node != NULL && !h->node->volumes.gate.awaits_orders &&
-		    !h->node->volumes.gate.has_orders &&
-		    copies_find(h, COPY_STANDBY, lost->fact.id,
-				lost->fact.epoch) != NULL)
-			return rules_turns(w, lost->fact.name)->is_reverted;
-	return false;
-}
-
 void
 rules_write(struct host *h, const struct container *c, const struct mounted *m)
 {
@@ -110,7 +96,6 @@ rules_write(struct host *h, const struct container *c, const struct mounted *m)
 
 	if (copy == NULL || standbys_is_halted(h, c))
 		return;
-	copy->has_lost = copy->has_lost && !is_takeover_undone(h->w, copy);
 	if (copy->has_lost)
 		world_fail(h->w,
 			   "two hosts: %s: task %.5s writes to %s after its "
