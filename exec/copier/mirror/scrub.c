@@ -23,6 +23,12 @@
 #define PLAN_KEPT_S (24 * 3600)
 #define SECTOR_BYTES 512
 #define SLICE_NS (STANDBY_CHECK_NS / SCRUB_SLICES)
+/* A scrub ends the standby's rest, and costs writes on both hosts. A small copy
+ * therefore compares the slices of about four hours at once. A large one does
+ * not, because that would delay its sync. */
+#define BATCH_SLICES 24
+#define LARGE_SLICE_BYTES (2 * STRIPE_BYTES)
+#define LARGE "large" /* the label of the note MIRROR_CHECKED */
 
 /* A piece ends with its block, with the file, or at a hole. */
 static bool
@@ -331,16 +337,17 @@ scrub_damage(int dir, struct arena *a)
 }
 
 static int
-note_checked(int dir, int64_t at, struct err *e)
+note_checked(int dir, int64_t at, bool is_large, struct err *e)
 {
-	return journal_write_note(dir, MIRROR_CHECKED,
-				  (struct mirror_state){ at, "" }, e);
+	return journal_write_note(
+		dir, MIRROR_CHECKED,
+		(struct mirror_state){ at, is_large ? LARGE : "" }, e);
 }
 
 int
 scrub_note_survey(int dir, struct err *e)
 {
-	return note_checked(dir, clock_wall_ns(), e);
+	return note_checked(dir, clock_wall_ns(), false, e);
 }
 
 /* A slice is numbered by the time at which it is due. One with damage is
@@ -351,18 +358,23 @@ scrub_due(int dir, uint64_t every_ms)
 	owned(arena_fini) struct arena a = { 0 };
 	const struct mirror_state damage =
 		journal_read_note(dir, MIRROR_DAMAGE, &a);
+	const struct mirror_state checked =
+		journal_read_note(dir, MIRROR_CHECKED, &a);
+	const uint64_t batch = str_eq(checked.label, LARGE) ? 1 : BATCH_SLICES;
 	const uint64_t now = (uint64_t)(clock_wall_ns() / SLICE_NS);
+	const uint64_t next = (uint64_t)(checked.as_of / SLICE_NS);
 	/* After a clock was turned back, this overflows, and all slices are
 	 * due. */
 	const uint64_t due =
-		min_u64(now - (uint64_t)(scrub_checked_at(dir) / SLICE_NS),
-			min_u64(now, SCRUB_SLICES));
+		now / batch == next / batch
+			? 0
+			: min_u64(now - next, min_u64(now, SCRUB_SLICES));
 
 	if (damage.label != NULL)
 		return (struct scrub_slices){ (uint64_t)damage.as_of, 1 };
 	return (struct scrub_slices){
 		now - due,
-		min_u64(due, 2 + 2 * every_ms / (SLICE_NS / NS_PER_MS))
+		min_u64(due, batch + 1 + 2 * every_ms / (SLICE_NS / NS_PER_MS))
 	};
 }
 
@@ -398,13 +410,16 @@ scrub_receive(int dir, const struct piece_secret *secret,
 		subpath_open_name(dir, MIRROR_DATA, O_RDONLY | O_DIRECTORY);
 	struct copier_record record;
 	struct origin copy;
+	uint64_t pieces = 0;
 	bool differs = false;
 	int r;
 
 	origin_init(&copy, data, 0, e);
 	while ((r = wire_next(w, &record, e)) == 0 &&
-	       record.kind == COPIER_READ)
+	       record.kind == COPIER_READ) {
+		pieces += record.payload.len / sizeof(struct piece);
 		differs = differs || !copy_has(&copy, secret, &record);
+	}
 	workdir_fini(&copy.workdir);
 	if (r < 0 || record.kind != COPIER_END)
 		return r ?: wire_unexpected(w, e);
@@ -415,5 +430,6 @@ scrub_receive(int dir, const struct piece_secret *secret,
 	if (slices.count == SCRUB_SLICES)
 		return scrub_note_survey(dir, e);
 	return note_checked(
-		dir, (int64_t)(slices.first + slices.count) * SLICE_NS, e);
+		dir, (int64_t)(slices.first + slices.count) * SLICE_NS,
+		pieces * PIECE_LEN_MAX > slices.count * LARGE_SLICE_BYTES, e);
 }

@@ -33,7 +33,8 @@ int scrub_send_snapshot(int snapshot, struct catalog *l,
 /* ---- the receiver; dir is that of the copy ------------------------------- */
 
 /* Returns the slices that are due. Their number is limited to what is needed to
- * catch up soon with one round per every_ms. */
+ * catch up soon with one round per every_ms. The slices of a small copy become
+ * due in batches, at the same time for all copies. */
 struct scrub_slices scrub_due(int dir, uint64_t every_ms);
 /* Returns 1 if the copy is damaged, 0, or -errno. Notes its findings in dir. */
 int scrub_receive(int dir, const struct piece_secret *secret,

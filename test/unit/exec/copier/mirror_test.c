@@ -478,6 +478,30 @@ T(a_rotten_block_of_a_copy_is_repaired_in_its_turn)
 	EQ(repaired, PIECE_LEN_MAX);
 }
 
+/* Returns the number of slices that are due this long after the last check. */
+static uint64_t
+slices_due(int dir, int minutes, const char *label)
+{
+	sh("echo \"$(($(date +%%s) - %d * 60))000000000 %s\" >b/checked",
+	   minutes, label);
+	return scrub_due(dir, 0).count;
+}
+
+T(only_a_small_copy_is_compared_in_batches)
+{
+	own_fd int dir = -1;
+
+	begin_with_version(1);
+	settle();
+	exact_mirror();
+	dir = dir_of("b");
+	EQ(slices_due(dir, 300, "large"), 2);
+	checking = CHECK_DUE;
+	exact_mirror();
+	sh("! grep -q large b/checked");
+	OK(slices_due(dir, 300, "") >= 24);
+}
+
 T(a_rotten_block_of_the_source_does_not_replace_the_good_one)
 {
 	begin_with_version(1);
