@@ -178,6 +178,10 @@ assign(struct agent *a, const struct task *t)
 	}
 	if (t->status.state < lt->r.status.state)
 		lt->status_dirty = true; /* the managers do not know it yet */
+	/* It has already run here, but this node has lost the record. */
+	lt->abandoned |= task_state_ended(t->status.state) &&
+			 lt->r.status.state < TASK_STARTING &&
+			 !standalone_is(lt);
 	life_step(a, lt);
 }
 

@@ -104,7 +104,7 @@ struct local_task {
 	bool comes_back;
 	bool spares_layer; /* REMOVING: its files stay, see layer.c */
 	bool keeps;	   /* REMOVING: its files stay, and it is kept */
-	bool abandoned;	   /* it was unclaimed for too long */
+	bool abandoned;	   /* unclaimed for too long, or it has already run */
 	/* Whether the runner found a record of the task, and whether the task
 	 * was read from that record because it had no row. */
 	bool has_record, from_record;

@@ -649,6 +649,7 @@ is_status_only(const struct task *before, const struct task *after)
 {
 	return before != NULL && after != NULL &&
 	       before->status.state >= TASK_ASSIGNED &&
+	       dispatcher_sends_end(before) == dispatcher_sends_end(after) &&
 	       before->desired_state == after->desired_state &&
 	       before->spec_version == after->spec_version &&
 	       before->rescued_at == after->rescued_at &&

@@ -201,6 +201,9 @@ void dispatcher_out_reply(struct dispatcher *d, const struct dispatcher_out *o);
 void dispatcher_out_busy(struct dispatcher *d, struct worker *w);
 void dispatcher_out_touch(struct dispatcher *d, struct worker *w,
 			  const struct task *t, uint64_t before);
+/* Returns whether the worker must be told that t has ended. It may have lost
+ * its record of t since it reported that, and would then run t again. */
+bool dispatcher_sends_end(const struct task *t);
 void dispatcher_out_forget(struct worker *w); /* for a session that ended */
 /* A node changed; before or after may be NULL. */
 void dispatcher_out_peer_changed(struct dispatcher *d,

@@ -12,6 +12,7 @@
 #include "core/base/sorted.h"
 #include "core/base/str.h"
 #include "core/dispatcher/dispatcher_impl.h"
+#include "core/model/naming.h"
 
 #define PART_TASKS 5000 /* per message */
 
@@ -373,6 +374,13 @@ full_out(struct dispatcher *d, struct worker *w, struct dispatcher_out *ret)
 	assign_out(d, w, ret);
 }
 
+bool
+dispatcher_sends_end(const struct task *t)
+{
+	return task_state_ended(t->status.state) &&
+	       t->desired_state < TASK_SHUTDOWN;
+}
+
 /* Compares a touched task with the version that was last sent. */
 static void
 compare(struct dispatcher *d, struct worker *w, const struct touched *x,
@@ -383,7 +391,7 @@ compare(struct dispatcher *d, struct worker *w, const struct touched *x,
 		state_get(d->state, OBJECT_TASK, x->task->head.id);
 	uint64_t after = assignment_is_of(t, w->id) ? assignment_hash(t) : 0;
 
-	if (after == x->before)
+	if (after == x->before && (after == 0 || !dispatcher_sends_end(t)))
 		return;
 	if (x->before != 0)
 		assignment_remove(&w->sum, x->before);

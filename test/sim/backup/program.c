@@ -24,13 +24,24 @@ program_note_content(struct world *w, const struct content *c)
 					  c->data.len } };
 }
 
+/* A host that has lost its record of a task creates it again, although the
+ * result of its first run may still be committed. That run counts until the
+ * second one begins. */
 struct program *
 program_of(struct world *w, const char *task_id)
 {
-	for (uint32_t i = w->backups->programs.count; i > 0; i--)
-		if (str_eq(w->backups->programs.v[i - 1]->task_id, task_id))
-			return w->backups->programs.v[i - 1];
-	return NULL;
+	struct program *ret = NULL;
+
+	for (uint32_t i = w->backups->programs.count; i > 0; i--) {
+		struct program *p = w->backups->programs.v[i - 1];
+
+		if (!str_eq(p->task_id, task_id))
+			continue;
+		if (p->began_at != 0)
+			return p;
+		ret = ret ?: p;
+	}
+	return ret;
 }
 
 static void

@@ -258,6 +258,21 @@ T(a_task_that_is_shut_down_while_it_is_prepared_never_starts)
 	fini(&h);
 }
 
+T(a_task_that_the_managers_know_as_complete_does_not_start_again)
+{
+	struct host h;
+
+	init(&h);
+	h.task = task_new("t1", 1);
+	assign(&h, h.task);
+	h.task->status.state = TASK_COMPLETE;
+	assign(&h, h.task);
+	OK(order(&h, RUNNER_STOP) != NULL);
+	report(&h, "t1", RUNNER_PREPARED);
+	OK(order(&h, RUNNER_START) == NULL);
+	fini(&h);
+}
+
 T(a_task_that_was_never_wanted_gets_no_container)
 {
 	struct host h;

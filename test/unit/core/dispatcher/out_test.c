@@ -42,6 +42,23 @@ T(changes_are_sent_once_and_statuses_are_not)
 	end();
 }
 
+T(the_end_of_a_task_that_is_still_wanted_is_sent)
+{
+	struct task *t;
+
+	start();
+	ask("w1", 3);
+	put_object(task_new("t1", "w1"));
+	drain();
+	t = task_edit("t1");
+	t->status.state = TASK_COMPLETE;
+	put_object(t);
+	drain();
+	EQ(count(DISPATCH_ASSIGN), 1);
+	EQ_STR(w.seen[0].first, "t1");
+	end();
+}
+
 T(a_task_deleted_before_a_message_is_made_is_not_sent)
 {
 	struct tx tx = { 0 };
