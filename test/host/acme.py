@@ -85,7 +85,8 @@ class Zone(Ear):
 
 
 class Pebble:
-    """It refuses a fifth of the nonces, and validates each order again."""
+    """It refuses a fifth of the nonces. It validates an order again, except that it reuses one
+    authorization in a hundred even if that is turned off."""
 
     def __init__(self, where, **config):
         self.dir, self.process = where, None

@@ -176,12 +176,17 @@ def test_a_failing_hook_is_a_problem_and_a_slow_alias_is_none():
         check_in("the hook failed", m.swarm("problems", ok=False))
         m.swarm("secret", "update", "dns", "-", stdin=TOKEN.encode())
         wait_for("it is valid", lambda: cert(m, HOST)["State"] == "valid", 60)
-        m.swarm("cert", "renew", "-d", HOST)
-        wait_for("a second record", lambda: zone.calls.count(
-            ("present", "proof.example.com")) == 2)
+
+        def has_second_record():
+            return zone.calls.count(("present", "proof.example.com")) == 2
+        while not has_second_record():  # the CA may reuse the authorization
+            issued, chain = ca.issued(), cert(m, HOST)["Chain"]
+            check(issued < 4, "no renewal calls the hook")
+            m.swarm("cert", "renew", "-d", HOST)
+            wait_for("a second record", lambda old=chain: has_second_record() or cert(m, HOST)["Chain"] != old)
         m.swarm("cert", "rm", HOST)
         wait_for("it is gone", lambda: not m.swarm("cert", "ls", "-q"))
-        check(zone.calls[-1][0] == "cleanup" and ca.issued() == 1, zone.calls)
+        check(zone.calls[-1][0] == "cleanup" and ca.issued() == issued, zone.calls)
 
 
 @long
