@@ -21,6 +21,7 @@ class Client(Application):
     service, port, published = "ghost", 2368, 80
     versions = "localhost:5000/ghost:6.20.0", "localhost:5000/ghost:6.22.0"
     setting = ".env", "privacy__", "clientExtensions__note=changed\nprivacy__"
+    file = "ghost", "/var/lib/ghost/content", "*/routes.yaml"
     listens_early_s = 60
 
     def first_steps(self, user):

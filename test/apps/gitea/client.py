@@ -14,6 +14,7 @@ class Client(Application):
     versions = "localhost:5000/gitea:1.25.4", "localhost:5000/gitea:1.25.5"
     setting = "compose.yaml", "- GITEA__security__", \
         "- GITEA__api__MAX_RESPONSE_ITEMS=77\n      - GITEA__security__"
+    file = "server", "/var/lib/gitea", "*/attachments/?/?/*"
 
     def first_steps(self, user):
         user.type("mkdir data config && sudo -S chown 1000:1000 data config")

@@ -8,6 +8,7 @@ class Client(Application):
     versions = "localhost:5000/miniflux:2.2", "localhost:5000/miniflux:2.3"
     setting = "compose.yaml", "- CREATE_ADMIN=1", \
         "- METRICS_COLLECTOR=1\n      - METRICS_ALLOWED_NETWORKS=0.0.0.0/0\n      - CREATE_ADMIN=1"
+    file = "db", "/var/lib/postgresql/data", "*/pg_hba.conf"
 
     def set_up(self, user):
         self.headers = basic("ann")

@@ -13,6 +13,7 @@ class Client(Application):
     service, port, published = "nginx", 9000, 9000
     versions = "localhost:5000/minio:2024.12.18", "localhost:5000/minio:2025.01.20"
     setting = "compose.yaml", "MINIO_UPDATE:", "MINIO_PROMETHEUS_AUTH_TYPE: public\n    MINIO_UPDATE:"
+    file = "minio1", "/data1/notes", "*/1/xl.meta"
 
     def signed(self, method, path, body=b"", query=""):
         """Signs the request with version 4 of S3's signature."""

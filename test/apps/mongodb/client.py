@@ -14,6 +14,7 @@ class Client(Application):
     versions = "localhost:5000/mongo:7.0.34", "localhost:5000/mongo:8.0.23"
     setting = "compose.yaml", "ME_CONFIG_MONGODB_URL", \
         "ME_CONFIG_OPTIONS_EDITORTHEME: monokai\n      ME_CONFIG_MONGODB_URL"
+    file = "mongodb", "/data/db", "*/storage.bson"
     turn = threading.Lock()
 
     def ask(self, *request, **more):

@@ -15,6 +15,7 @@ class Client(Application):
     service, port, published = "node-red", 1880, 1880
     versions = "localhost:5000/node-red:4.1.8", "localhost:5000/node-red:5.0.7"
     setting = "data/settings.js", "module.exports = {", "module.exports = {tlsConfigDisableLocalFiles: true,"
+    file = "node-red", "/data", "/data/flows.json"
 
     def first_steps(self, user):
         user.type("mkdir data && sudo -S chown 1000:1000 data")

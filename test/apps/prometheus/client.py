@@ -20,6 +20,7 @@ class Client(Application):
     service, port, published = "prometheus", 9090, 9090
     versions = "localhost:5000/prometheus:2.42", "localhost:5000/prometheus:2.53"
     setting = "prometheus/prometheus.yml", "15s", "17s"
+    file = "prometheus", "/prometheus", "*/wal/00000000"
 
     def query(self, expression):
         return self.get("/api/v1/query?query=" + expression)["data"]["result"]

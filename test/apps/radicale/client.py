@@ -12,6 +12,7 @@ class Client(Application):
     service, port, published = "radicale", 5232, 5232
     versions = "localhost:5000/radicale:3.1", "localhost:5000/radicale:3.5"
     setting = "config/config", "realm = Radicale", "realm = Contacts"
+    file = "radicale", "/data", "*/book/1.vcf"
 
     def set_up(self, user):
         self.headers, self.user = basic("ann"), user

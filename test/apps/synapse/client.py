@@ -22,6 +22,7 @@ class Client(Application):
     service, port, published = "synapse", 8008, 8008
     versions = "localhost:5000/postgres:17.5", "localhost:5000/postgres:17.10"
     setting = "files/homeserver.yaml", "max_upload_size: 50M", "max_upload_size: 7M"
+    file = "synapse", "/data", "*.signing.key"
 
     def first_steps(self, user):
         user.type("swarm compose run --rm -e SYNAPSE_SERVER_NAME=app.test "

@@ -16,6 +16,7 @@ class Client(Application):
     versions = "localhost:5000/wordpress:php8.2", "localhost:5000/wordpress:php8.4"
     setting = "compose.yaml", "define('DISABLE", \
         "define('WP_HOME', 'https://app.test');\n        define('DISABLE"
+    file = "wordpress", "/var/www/html/wp-content/uploads", "*/1.txt"
 
     def set_up(self, user):
         wait_for("the installer answers", lambda: self.ask("GET", "/wp-admin/install.php"))

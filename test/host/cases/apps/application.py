@@ -46,6 +46,7 @@ class Application:
     service = port = None  # the target of the route
     published = None  # the port at which the maker's project answers
     setting = None  # an edit of the project: (file, old text, new text)
+    file = None  # a file that no longer changes: (service, directory, pattern for find -path)
     versions = None  # two images; the project has the first
     listens_early_s = 0  # without a health check: how long it may listen before it works
 
@@ -66,6 +67,9 @@ class Application:
     def change_setting(self, user):
         user.edit(*self.setting)
         user.up()
+
+    def migrate(self, user):
+        """Runs what the maker asks for before a new version starts."""
 
     def use_route(self, root):
         self.tls = ssl.create_default_context(cadata=root)

@@ -5,7 +5,7 @@ After each step, the application must accept a write and have all earlier ones, 
 a loss that the cluster has announced. Then status and problems must report that all is well.
 
 The commands and their output are in build/test-logs/life-NAME.log. STEPS='route upgrade'
-leaves out the other steps after the first."""
+leaves out the other steps after the first. The steps file, yesterday and restore need backup."""
 import os
 import re
 import shutil
@@ -18,7 +18,9 @@ from application import FOLDERS, Visitor
 from machine import PASSWORD as SUDO
 from node import REPO, Gone, Skipped, check, check_exit, wait_for
 
-STEPS = "route", "protect", "setting", "upgrade", "broken", "reboot", "power_cut", "restore"
+STEPS = ("route", "protect", "setting", "backup", "upgrade", "broken", "file", "yesterday",
+         "reboot", "power_cut", "restore")
+TARGET = f"{backups.S3.url} --credentials s3.env"
 OLD, NEW = ("host1", "host2", "host3"), ("new1", "new2", "new3")
 PROXY, RESTIC = "localhost:5000/haproxy:3.0", "localhost:5000/restic:0.18.1"
 COMMAND_S, RECOVERY_S = 900, 300
@@ -71,6 +73,7 @@ class Life:
         self.c, self.app, self.visitor = laptop.cluster, app, Visitor(app)
         self.user = User(laptop, app.name, log)
         self.image, self.is_changed = app.versions[0], False
+        self.backed_up = None  # when the first backup began and ended
         self.use(self.c.hosts[:len(OLD)])
 
     def use(self, hosts):
@@ -173,10 +176,23 @@ class Life:
         self.app.change_setting(self.user)
         self.is_changed = True
 
-    def upgrade(self):
-        self.user.edit("compose.yaml", *self.app.versions)
+    def backup(self):
+        self.user.save("s3.env", backups.CREDENTIALS)
+        said = self.user.type(f"swarm backup target set {TARGET}")
+        self.user.save("key.txt", re.search(r"SWMREC\S+", said)[0])
+        began_at = time.time()
+        self.user.type("swarm backup create --all")
+        self.backed_up = began_at, time.time()
+        self.wait_for_restore_test()
+
+    def deploy_new_version(self):
+        self.app.migrate(self.user)
         self.user.up()
         self.image = self.app.versions[1]
+
+    def upgrade(self):
+        self.user.edit("compose.yaml", *self.app.versions)
+        self.deploy_new_version()
 
     def broken(self):
         """The previous version must work when the command has failed."""
@@ -186,6 +202,41 @@ class Life:
         self.check_application()
         self.user.edit("compose.yaml", self.image + BROKEN, self.image)
         self.user.up()
+
+    def file(self):
+        """A deleted file returns with its contents, owner and mode."""
+        service, directory, pattern = self.app.file
+        inside = f"swarm compose exec -T {service}"
+        path = self.user.type(f"{inside} find {directory} -type f -path '{pattern}' | head -n 1").strip()
+        look = f"{inside} sh -c 'sha256sum $0 && stat -c %a,%u:%g $0' {path}"
+        before = self.user.type(look)
+        self.user.type("swarm backup create")
+        owner = before.split(",")[-1].strip()
+        self.user.type(f"swarm compose exec -T -u {owner} {service} rm {path}")
+        listed = self.user.type(f"swarm backup ls -q {service}:{os.path.dirname(path)}")
+        check(os.path.basename(path) in listed.split(), listed)
+        self.user.type(f"swarm backup restore {service}:{path}")
+        check(self.user.type(look) == before, f"{path} is not as before: {before}")
+
+    def yesterday(self):
+        """The application returns to its first backup, and to the version of that time. Then
+        it is upgraded again."""
+        began_at, ended_at = self.backed_up
+        at = time.strftime("%FT%TZ", time.gmtime(ended_at + 1))
+        check("passed" in self.user.type("swarm backup ls"), "no restore test is listed")
+        newer = {w.number for w in self.visitor.confirmed if w.sent_at > ended_at}
+        self.user.type(f"swarm backup restore --force --at {at}")
+        if self.app.listens_early_s:
+            self.wait_until_open(self.app.listens_early_s)
+        lost = self.visitor.write_off(began_at, time.time())
+        check(newer and newer <= self.visitor.written_off, "writes after the backup have remained")
+        is_upgraded, self.image = self.image != self.app.versions[0], self.app.versions[0]
+        self.check_application()
+        self.user.type("swarm backup create")  # the latest backup has the discarded data
+        self.wait_until_well()
+        if is_upgraded:
+            self.deploy_new_version()
+        return f"discarded {len(lost)} writes"
 
     def reboot(self):
         """The command waits until a moved container is healthy, or else until it listens."""
@@ -218,19 +269,14 @@ class Life:
 
     def restore(self):
         """After a backup, all hosts are lost. Three new ones take their place."""
-        self.user.save("s3.env", backups.CREDENTIALS)
-        target = f"{backups.S3.url} --credentials s3.env"
-        said = self.user.type(f"swarm backup target set {target}")
-        self.user.save("key.txt", re.search(r"SWMREC\S+", said)[0])
         began_at = time.time()
         self.user.type("swarm backup create --all")
         self.check_application()
-        self.wait_for_restore_test()
         self.wait_until_well()
         since = max(began_at, self.safe_until("LostWithAllHosts"))
         cut_at = self.cut_power(self.members)
         self.use([self.c.named(name) for name in NEW])
-        self.user.type(f"swarm init --install me@new1 --restore {target} --key-file key.txt "
+        self.user.type(f"swarm init --install me@new1 --restore {TARGET} --key-file key.txt "
                        f"--backup-image {RESTIC}")
         self.user.type("swarm node add --manager me@new2 me@new3")
         self.user.type("swarm update --resume")
