@@ -12,6 +12,9 @@
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
 
+/* On the lost node, so that a repeated command still knows its role. */
+#define LABEL_WAS_MANAGER "swarm.was-manager"
+
 enum way { WAY_NONE, WAY_FILES, WAY_STANDBY, WAY_BACKUP, WAYS };
 
 struct replacing {
@@ -232,7 +235,7 @@ copy_labels(struct replacing *w)
 
 	json_object_foreach(tree_get(w->lost, "Spec.Labels"), key, value)
 	{
-		if (rc == CLI_OK &&
+		if (rc == CLI_OK && !str_eq(key, LABEL_WAS_MANAGER) &&
 		    json_object_get(tree_get(w->heir, "Spec.Labels"), key) ==
 			    NULL)
 			rc = RUN(w, "node", "update", "--label-add",
@@ -287,10 +290,18 @@ recover_all(struct replacing *w, enum way way)
 static int
 pass_role(struct replacing *w)
 {
-	if (!str_eq(tree_str(w->lost, "Spec.Role"), "manager"))
-		return CLI_OK;
-	return RUN(w, "node", "demote", tree_str(w->lost, "ID"))
-		       ?: RUN(w, "node", "promote", tree_str(w->heir, "ID"));
+	const char *lost = tree_str(w->lost, "ID");
+	const char *mark = "--label-add=" LABEL_WAS_MANAGER "=true";
+	const bool is_manager =
+		str_eq(tree_str(w->lost, "Spec.Role"), "manager");
+
+	if (is_manager &&
+	    RUN(w, "node", "update", "--role=worker", mark, lost) != CLI_OK)
+		return CLI_FAILED;
+	return is_manager || json_object_get(tree_get(w->lost, "Spec.Labels"),
+					     LABEL_WAS_MANAGER) != NULL
+		       ? RUN(w, "node", "promote", tree_str(w->heir, "ID"))
+		       : CLI_OK;
 }
 
 static int

@@ -1,9 +1,31 @@
 """One command gives the place of a lost host to a new one."""
+import select
+
 import backups
 from cluster import Cluster
 from data import says, standby
-from node import check, check_in, long, real_timeouts
+from node import Background, check, check_in, long, real_timeouts, wait_for
 from shop import Shop, service
+from test_wait import Relay
+
+
+class Trap(Relay):
+    """Swallows the request with this path."""
+
+    def __init__(self, to, path):
+        super().__init__(to)
+        self.trapped = path.encode()
+
+    def carry(self, client, daemon):
+        while True:
+            source = select.select([client, daemon], [], [])[0][0]
+            piece = source.recv(65536)
+            if not piece:
+                return
+            if source is client and self.trapped in piece:
+                self.holds.set()
+            elif not self.holds.is_set():
+                (daemon if source is client else client).sendall(piece)
 
 
 @long
@@ -59,3 +81,21 @@ def test_a_standby_is_promoted():
         says(m, "Down", "node", "ls")
         check_in("continues from its standby", m.swarm("node", "replace", "-f", lost.name, new.name, stderr=True))
         check(s.sh("shop_db", "cat /d/f") == "copied", "the data is lost")
+
+
+@long
+@real_timeouts
+def test_a_command_that_is_repeated_after_the_demotion_still_promotes():
+    """The command is killed when it asks for the promotion."""
+    with Cluster(3, 1) as c:
+        m, _, lost, new = c.hosts
+        lost.power_off()
+        says(m, "Down", "node", "ls")
+        words = "node", "replace", "-f", lost.name, new.name
+        with Trap(m, f"/nodes/{m.node(new)['ID']}/update") as trap, Background(trap, *words) as command:
+            wait_for("it promotes", lambda: trap.holds.is_set() or command.has_ended())
+            command.process.kill()
+        check([m.node(h)["Spec"]["Role"] for h in (lost, new)] == ["worker", "worker"], "a role is wrong")
+        m.swarm(*words)
+        spec = m.node(new)["Spec"]
+        check(spec["Role"] == "manager" and not spec["Labels"], spec)
