@@ -73,6 +73,12 @@ bool repeat_waits(struct job_turn *t);
  */
 const char *repeat_attempt_id(struct homes_view *v, const struct backup_job *j);
 
+/* demand.c */
+/* Returns whether the queued job has to wait for room on the node. */
+bool demand_holds_job(struct job_turn *t, const char *node_id);
+/* Ends a backup's claim on room. It asks again before it begins. */
+void demand_forget_job(struct job_turn *t);
+
 /* together.c */
 /* Returns why a restore must not use the copy that it has filled, or NULL. Sets
  * *ret_waits if other volumes have to catch up first. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "core/backup/backups_impl.h"
+#include "core/backup/demand.h"
 #include "core/base/str.h"
 #include "core/manager/homes/snapshot.h"
 #include "core/manager/system/system.h"
@@ -305,17 +306,16 @@ static bool
 leaves_room(const struct homes_view *v, const char *node_id,
 	    const struct backup_series *s)
 {
-	struct node_usage u = { 0 };
+	const struct disk_space d = demand_disk(v, node_id);
 
-	(void)controllers_usage_of(v->m, node_id, &u); /* or none is known */
-	return disk_of_volumes(&u)->total_bytes == 0 ||
-	       (u.has_pool && !source_is_path(s->of.name)) ||
-	       disk_headroom(disk_of_volumes(&u)) >=
-		       (int64_t)s->known.size_bytes;
+	return d.total_bytes == 0 ||
+	       !demand_takes_room(v, node_id, s->of.name) ||
+	       disk_headroom(&d) >=
+		       (int64_t)demand_of_volume(v, s->of.volume_id);
 }
 
 /* A copy is kept for the next due time, which then copies only differences. But
- * services need the room more. */
+ * services and other work need the room more. */
 static bool
 is_needed(struct homes_view *v, const char *node_id,
 	  const struct volume_fact *f)
@@ -324,11 +324,14 @@ is_needed(struct homes_view *v, const char *node_id,
 	const struct backup_series *s =
 		o != NULL ? series_of_volume(v->state, o) : NULL;
 	const struct node_object *n = homes_node(v, node_id);
+	const bool is_unmet = demand_is_unmet(v, node_id);
 
 	state_each (struct backup_job, j, v->state, OBJECT_BACKUP_JOB)
-		if (j->phase != BACKUP_ENDED && str_eq(j->of.volume_id, f->id))
+		if (j->phase != BACKUP_ENDED &&
+		    str_eq(j->of.volume_id, f->id) &&
+		    !(is_unmet && j->phase == BACKUP_QUEUED))
 			return true;
-	return f->complete && s != NULL && s->scheduled_at != 0 &&
+	return !is_unmet && f->complete && s != NULL && s->scheduled_at != 0 &&
 	       backups_target(v->state) != NULL &&
 	       str_eq(o->node_id, node_id) && n != NULL &&
 	       disk_level_of_volumes(&n->status) < DISK_NEARLY_FULL &&

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/backup/backups_impl.h"
+#include "core/backup/demand.h"
 #include "core/base/str.h"
 #include "core/calendar/cron.h"
 #include "core/codec/strings.h"
@@ -179,7 +180,8 @@ due_at(struct homes_view *v, const struct backup_series *s)
 		return (int64_t)min_u64(first_missed(v, s, p.schedule),
 					due_after_rollback(v, s));
 	if (s->failures == 0)
-		return first_missed(v, s, p.schedule);
+		return demand_defer(v, s->good_at != 0 ? s->usage.stack : NULL,
+				    p.schedule, first_missed(v, s, p.schedule));
 	retry = tried + (MINUTE_NS << min_u64(s->failures - 1, DOUBLINGS_MAX));
 	/* A clock that was ahead must not cause an attempt each second. */
 	if (tried < backups_target(v->state)->set_at &&

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/backup/backups_impl.h"
+#include "core/backup/demand.h"
 #include "core/base/check.h"
 #include "core/base/str.h"
 #include "core/manager/homes/jobs.h"
@@ -187,6 +188,10 @@ waits_for(const struct backup_job *j, const struct backup_job *other)
 						    other->of.repository);
 	if (other->phase >= BACKUP_ARRIVE || only_lists(other) || only_lists(j))
 		return false;
+	/* A queued backup waits for the fill of this job. */
+	if (j->delivery != NULL && other->verb == BACKUP_SAVE &&
+	    other->phase == BACKUP_QUEUED)
+		return false;
 	if (str_eq(j->of.repository, other->of.repository))
 		return other->phase != BACKUP_QUEUED || goes_first(other, j);
 	return j->of.kind == BACKUP_OF_STATE && str_eq(j->run, other->run);
@@ -307,6 +312,7 @@ begin_on(struct job_turn *t, const struct node_object *n)
 {
 	struct backup_job *j = jobs_edit(t);
 
+	demand_forget_job(t);
 	j->node_id = jobs_copy(t, n->head.id);
 	if (j->policy.mode == BACKUP_PAUSE && is_file(t))
 		j->policy.mode = BACKUP_LIVE; /* only directories are copied */
@@ -361,6 +367,8 @@ begin(struct job_turn *t)
 	}
 	what = together_follow(t) ? obstacle(t) : "the first volume";
 	n = what == NULL ? choose_node(t) : NULL;
+	if (n == NULL || is_shutting_down(t, n))
+		demand_forget_job(t);
 	if (what != NULL)
 		jobs_wait(t, what, 0);
 	else if (is_shutting_down(t, n) && t->j->started_at == 0)
@@ -371,6 +379,8 @@ begin(struct job_turn *t)
 		await_node(t);
 	else if (n == NULL || n->status.state == NODE_DOWN)
 		jobs_fail(t, "its node is down or gone: see \"swarm node ls\"");
+	else if (demand_holds_job(t, n->head.id))
+		jobs_wait(t, DEMAND_WAITS, 0);
 	else
 		begin_on(t, n);
 }

@@ -6,6 +6,7 @@
 
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
+#include "core/backup/demand.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/system/system.h"
@@ -157,6 +158,7 @@ follow_schedule(struct plan *p, const char *stack, bool may_begin)
 	d = drill_of(v, stack);
 	at = schedule != NULL && may_begin ? due_at(d, schedule, v->now.wall_ns)
 					   : BACKUP_NEVER;
+	at = demand_defer(v, stack, schedule, at);
 	if (at != BACKUP_NEVER && is_implied(v->state, stack))
 		at = implied_at(v, d, at);
 	if (at > v->now.wall_ns) {
@@ -436,7 +438,7 @@ const struct feature drill_feature = {
 	.name = "drill",
 	.wakes = ON_VOLUMES | ON_SYSTEM_TASKS | ON(DRILL) | ON(SERVICE) |
 		 ON(ENTRY) | ON(BACKUP_JOB) | ON(SERIES) | ON(CLUSTER) |
-		 ON(NODE),
+		 ON(NODE) | ON(POINT) | ON(FILL),
 	.step = step,
 	.uses_focus = true,
 	.part = &copy_part,

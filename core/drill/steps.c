@@ -11,9 +11,11 @@
 #include "core/drill/drills.h"
 #include "core/manager/homes/stay.h"
 #include "core/manager/system/system.h"
+#include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/manager/homes/dependents.h"
 #include "core/model/reason/old.h"
+#include "core/point/yield.h"
 
 #define STARTING_NS (1800 * NS_PER_S) /* for all services to be healthy */
 #define CHECKING_NS (3600 * NS_PER_S)
@@ -66,16 +68,28 @@ name_suffix(const char *volume_id, struct arena *a)
 	return arena_printf(a, "_%.8s", volume_id);
 }
 
+static enum room
+judge_room(struct homes_view *v, const char *stack, const struct snapshots *all)
+{
+	const struct snapshots sized = data_sized(v, all, DATA_IS_RESTORED);
+	struct points ignored = { 0 };
+
+	return yield_judge_all(
+		v,
+		(struct room_need){ .stack = stack,
+				    .is_failing = yield_is_failing(v, stack) },
+		&sized, &ignored);
+}
+
+/* like has the run, and says whether the job waits for room. */
 static void
 add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
-	   const char *run)
+	   const struct backup_job *like)
 {
 	const struct backup_series *series = backups_of(v, s);
 	struct arena *a = object_arena(d);
 	struct drill_volume *to = array_add(&d->volumes, a);
-	struct backup_job j = { .verb = BACKUP_RESTORE,
-				.run = run,
-				.node_id = s->node_id };
+	struct backup_job j = *like;
 
 	model_copy(&snapshot_type, s, a, &to->of);
 	to->volume_id = arena_strdup(a, homes_new_id(v, v->m->rand_state));
@@ -88,6 +102,11 @@ add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 				     stay_word(s->name, &v->arena)));
 		return;
 	}
+	if (upgrade_allows(v->state, RELEASE_0_8)) {
+		j.room_bytes = data_size(v, s);
+		j.room_node_id = s->node_id;
+	}
+	j.node_id = s->node_id;
 	j.of = series->of;
 	j.of.volume_id = to->volume_id;
 	j.as = to->name;
@@ -96,8 +115,12 @@ add_volume(struct homes_view *v, struct drill *d, const struct snapshot *s,
 }
 
 static int
-check_room(struct homes_view *v, const struct snapshots *all, struct err *e)
+check_room(struct homes_view *v, const char *stack, const struct snapshots *all,
+	   struct err *e)
 {
+	const struct snapshots sized = data_sized(v, all, DATA_IS_RESTORED);
+	const enum room room = judge_room(v, stack, all);
+
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct node_object *n = homes_node(v, all->v[i].node_id);
 
@@ -108,7 +131,9 @@ check_room(struct homes_view *v, const struct snapshots *all, struct err *e)
 				       all->v[i].hostname,
 				       stay_word(all->v[i].name, &v->arena));
 	}
-	return data_check_restores(v, all, e);
+	return room == ROOM_IS_FREE || room == ROOM_IS_MISSING
+		       ? data_check_sized(v, &sized, e)
+		       : 0;
 }
 
 static int
@@ -153,7 +178,7 @@ check_preconditions(struct homes_view *v, const struct drill *d,
 			"stack: deploy that stack under another name",
 			name);
 	return proofs_check(v, d->stack, &data->snapshots, e)
-		       ?: check_room(v, &data->snapshots, e);
+		       ?: check_room(v, d->stack, &data->snapshots, e);
 }
 
 int
@@ -172,7 +197,7 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 {
 	const struct stack_data data = data_of_stack(v, d->stack);
 	struct snapshots further = { 0 };
-	const char *run;
+	struct backup_job like = { .verb = BACKUP_RESTORE };
 	int r;
 
 	*d = (struct drill){ d->head,
@@ -186,14 +211,16 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 	r = steps_check(v, d, e);
 	if (r < 0)
 		return r;
-	run = homes_new_id(v, v->m->rand_state);
+	like.run = homes_new_id(v, v->m->rand_state);
+	like.awaits_room =
+		judge_room(v, d->stack, &data.snapshots) != ROOM_IS_FREE;
 	for (uint32_t i = 0; i < data.snapshots.count; i++)
 		if (is_of_first_replica(d, &data.snapshots.v[i]))
-			add_volume(v, d, &data.snapshots.v[i], run);
+			add_volume(v, d, &data.snapshots.v[i], &like);
 		else
 			*array_push(&further, &v->arena) = data.snapshots.v[i];
 	for (uint32_t i = 0; i < further.count; i++) {
-		add_volume(v, d, &further.v[i], run);
+		add_volume(v, d, &further.v[i], &like);
 		note(d, arena_printf(&v->arena,
 				     "no task was started on %s of %s, because "
 				     "it belongs to an additional replica",
@@ -203,7 +230,7 @@ steps_begin(struct homes_view *v, struct drill *d, struct err *e)
 	for (uint32_t i = 0; i < data.uncovered.count; i++)
 		note(d, arena_printf(&v->arena, "%s was skipped",
 				     data.uncovered.v[i]));
-	proofs_begin(v, d->stack, &data.snapshots, run);
+	proofs_begin(v, d->stack, &data.snapshots, like.run);
 	return 0;
 }
 
@@ -473,6 +500,9 @@ interruption_of(struct homes_view *v, const struct drill_volume *x)
 	if (n != NULL &&
 	    (n->maintenance != 0 || n->spec.availability == NODE_DRAIN))
 		return "was taken out of service";
+	if (demand_is_urgent(v, x->of.node_id) ||
+	    yield_is_pressed(v, x->of.node_id))
+		return "needed the disk space";
 	return n == NULL || homes_is_lost(v, n) ? "failed" : NULL;
 }
 
@@ -496,6 +526,16 @@ interrupt(struct homes_view *v, const struct drill *d)
 	return false;
 }
 
+/* A measurement of a disk causes no step, but a change of its level does. */
+static bool
+is_on_short_disk(const struct homes_view *v, const struct drill *d)
+{
+	for (uint32_t i = 0; i < d->volumes.count; i++)
+		if (!demand_fits(v, d->volumes.v[i].of.node_id, 0, 0))
+			return true;
+	return false;
+}
+
 void
 steps_take(struct plan *p, const struct drill *d)
 {
@@ -509,6 +549,8 @@ steps_take(struct plan *p, const struct drill *d)
 
 	if (d->phase < DRILL_REMOVING && interrupt(&p->homes, d))
 		return;
+	if (d->phase < DRILL_REMOVING && is_on_short_disk(&p->homes, d))
+		plan_wake_at(p, p->now.wall_ns + NS_PER_S);
 	if (phases[d->phase] != NULL)
 		phases[d->phase](p, d);
 }

@@ -158,6 +158,11 @@ TYPE(backup_job, "BackupJob",
 	PTR(delivery, "Delivery", 24, INTERNAL | SINCE(RELEASE_0_8),
 	    backup_delivery),
 	PTR(source, "Source", 25, INTERNAL | SINCE(RELEASE_0_8), backup_target),
+	U64(room_bytes, "Room", 26, OMIT | INTERNAL | SINCE(RELEASE_0_8)),
+	STRING(room_node_id, "RoomNodeID", 27,
+	       OMIT | INTERNAL | SINCE(RELEASE_0_8)),
+	BOOL(awaits_room, "AwaitsRoom", 28,
+	     OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	BOOL(is_partial, "Partial", 78, OMIT));
 #undef THIS
 /* clang-format on */

@@ -195,6 +195,10 @@ struct backup_job {
 	/* The job only reads, from the target of another cluster. NULL for the
 	 * cluster's own target, and once the job has ended. */
 	struct backup_target *source;
+	/* The disk space that it has asked for; see core/backup/demand.h. */
+	uint64_t room_bytes;
+	const char *room_node_id;
+	bool awaits_room;
 };
 
 extern const struct type backup_target_type, backup_series_type,

@@ -41,6 +41,8 @@ TYPE(snapshot, "Snapshot",
 	STRING(base_id, "BaseID", 20, OMIT | INTERNAL),
 	STRING(backup_id, "Backup", 21, OMIT | SINCE(RELEASE_0_8)),
 	STRING(backup_run, "BackupRun", 22, OMIT | SINCE(RELEASE_0_8)),
+	STRING(deleted_for, "DeletedFor", 23,
+	       OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	U64(size_bytes, "Size", 10, 0),
 	U64(done_bytes, "Done", 11, OMIT),
 	STRING(trouble, "Trouble", 12, OMIT));
@@ -62,6 +64,10 @@ TYPE(point, "Point",
 	BOOL(is_optional, "Optional", 15, OMIT),
 	STRUCT(state, "State", 12, INTERNAL, stack_state),
 	BOOL(has_worked, "HasWorked", 13, INTERNAL),
+	BOOL(awaits_room, "AwaitsRoom", 16,
+	     OMIT | INTERNAL | SINCE(RELEASE_0_8)),
+	BOOL(gives_way, "GivesWay", 17, OMIT | INTERNAL | SINCE(RELEASE_0_8)),
+	BOOL(is_loss, "Loss", 18, OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	BOOL(stops_deploy, "StopsDeploy", 14, INTERNAL));
 #undef THIS
 
@@ -73,6 +79,7 @@ TYPE(fill_item, "FillItem",
 	U64(epoch, "Epoch", 4, INTERNAL),
 	U64(next_epoch, "NextEpoch", 5, INTERNAL),
 	STRING(aside, "Aside", 7, OMIT),
+	BOOL(moves, "Moves", 8, OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	BOOL(is_swapped, "Swapped", 6, INTERNAL));
 #undef THIS
 
@@ -90,6 +97,8 @@ TYPE(fill, "Fill",
 	TIME(ended_at, "EndedAt", 10, OMIT),
 	LIST(items, "Volumes", 11, 0, fill_item),
 	BOOL(is_from_backup, "FromBackup", 16, OMIT | SINCE(RELEASE_0_8)),
+	BOOL(awaits_room, "AwaitsRoom", 17,
+	     OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	U64(entry, "Entry", 12, OMIT),
 	STRING(undo, "Undo", 13, OMIT),
 	U64(done_bytes, "Done", 14, 0),

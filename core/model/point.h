@@ -50,12 +50,14 @@ struct snapshot {
 	struct snapshot_uses uses;
 	int64_t as_of;	 /* by its node's clock */
 	bool is_damaged; /* a fill found it damaged */
+	/* What needed its disk space, such as "a backup"; empty: it exists. */
+	const char *deleted_for;
 	/* While it is taken: the snapshot of a deleted point that it reuses. */
 	const char *base_id;
 	/* If it is in the backup target instead: restic's ID of the backup, and
 	 * the run that made it. */
 	const char *backup_id, *backup_run;
-	/* Computed for the API, never stored: */
+	/* Computed for the API. Only a fill stores the size. */
 	uint64_t size_bytes, done_bytes;
 	const char *trouble; /* why it cannot be used now */
 };
@@ -94,6 +96,9 @@ struct point {
 	struct stack_state state;
 	bool has_worked;   /* its version of the stack had succeeded */
 	bool stops_deploy; /* it failed, so the deployment must be reverted */
+	bool awaits_room;  /* see core/backup/demand.h */
+	bool gives_way;	   /* it undoes a return, until its room is needed */
+	bool is_loss;	   /* a filling disk has deleted its snapshots */
 };
 
 /*
@@ -123,6 +128,7 @@ struct fill_item {
 	 * happened. */
 	const char *aside;
 	bool is_swapped;
+	bool moves; /* there is no room for a copy, so it takes the snapshot */
 };
 
 struct fill {
@@ -138,6 +144,7 @@ struct fill {
 	/* Its data comes from the backup target, by the jobs whose run is the
 	 * fill's ID. Its point then has only the stack's state. */
 	bool is_from_backup;
+	bool awaits_room; /* see core/backup/demand.h */
 	/* After the commit of a return: */
 	uint64_t entry;
 	const char *undo; /* the name of the point that undoes it */

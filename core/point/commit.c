@@ -7,6 +7,7 @@
 #include "core/api/volume/volume.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/manager/upgrade.h"
 #include "core/point/closed_copy.h"
 
 /* The user has accepted these with the return. After a point that failed, the
@@ -53,7 +54,9 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 			      .origin = POINT_BEFORE_RETURN,
 			      .author = f->author,
 			      .phase = POINT_READY,
-			      .uncovered = now.uncovered };
+			      .uncovered = now.uncovered,
+			      .gives_way =
+				      upgrade_allows(v->state, RELEASE_0_8) };
 
 	for (uint32_t i = 0; i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];
@@ -169,6 +172,8 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 					: NULL;
 		forget_failures(&v, &reply.tx, f->stack);
 		fill_switch(&v, f);
+		if (fill_uses_up(f))
+			take_delete(&v, p);
 	}
 	homes_view_end(&v, &reply.tx);
 	asker_propose(n, &reply);
@@ -211,13 +216,25 @@ undo_switch(struct feature_node *n, const struct point *p)
 	asker_propose(n, &reply);
 }
 
+static bool
+awaits_snapshots(struct feature_node *n, const struct fill *f)
+{
+	struct homes_view v;
+	bool ret;
+
+	homes_view_init(&v, n->state, n->controllers, n->now);
+	ret = fill_uses_up(f) && !fill_is_ready(&v, f);
+	homes_view_end(&v, NULL);
+	return ret;
+}
+
 static void
 step(struct feature_node *n)
 {
 	if (!asker_may_ask(n))
 		return;
 	state_each (struct fill, f, n->state, OBJECT_FILL)
-		if (f->phase == FILL_COMMITTING) {
+		if (f->phase == FILL_COMMITTING && !awaits_snapshots(n, f)) {
 			commit(n, f,
 			       state_get(n->state, OBJECT_POINT, f->point_id));
 			return;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/api/stack/stack.h"
+#include "core/backup/demand.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/codec/strings.h"
@@ -340,6 +341,10 @@ data_trouble(struct homes_view *v, const struct snapshot *s)
 {
 	const struct node_object *n = homes_node(v, s->node_id);
 
+	if (!str_empty(s->deleted_for))
+		return arena_printf(&v->arena,
+				    "it was deleted to make room for %s",
+				    s->deleted_for);
 	if (s->is_damaged)
 		return SNAPSHOT_DAMAGED;
 	if (n == NULL)
@@ -368,6 +373,13 @@ data_point_is_usable(struct homes_view *v, const struct point *p)
 		if (data_trouble(v, &p->snapshots.v[i]) != NULL)
 			return false;
 	return p->phase == POINT_READY;
+}
+
+bool
+data_is_deleted(const struct point *p)
+{
+	return p->snapshots.count > 0 &&
+	       !str_empty(p->snapshots.v[0].deleted_for);
 }
 
 static bool
@@ -409,13 +421,11 @@ data_find_point(const struct control_env *env, const char *stack,
 uint64_t
 data_size(const struct homes_view *v, const struct snapshot *s)
 {
-	const struct volume_object *o =
-		homes_get(v, OBJECT_VOLUME, s->volume_id);
 	const struct volume_fact *f = data_fact(v, s);
 
-	if ((f == NULL || !f->size_bytes.set) && o != NULL)
-		f = homes_fact(v, o);
-	return f != NULL ? f->size_bytes.v : 0;
+	return f != NULL && f->size_bytes.set
+		       ? f->size_bytes.v
+		       : demand_of_volume(v, s->volume_id);
 }
 
 /* ---- room ---------------------------------------------------------------- */
@@ -448,28 +458,35 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 		need, node_name(n), shortfall);
 }
 
-/* In a pool, a copy shares its blocks with the volume. */
-static bool
-takes_room(const struct homes_view *v, const struct snapshot *s)
+/* A snapshot from the backup target already has its size. */
+struct snapshots
+data_sized(struct homes_view *v, const struct snapshots *all, enum data_way way)
 {
-	struct node_usage u = { 0 };
+	struct snapshots ret = { 0 };
 
-	(void)controllers_usage_of(v->m, s->node_id,
-				   &u); /* or it has no pool */
-	return !u.has_pool || source_is_path(s->name);
+	for (uint32_t i = 0; i < all->count; i++) {
+		struct snapshot s = all->v[i];
+
+		if (way == DATA_IS_COPIED &&
+		    !demand_takes_room(v, s.node_id, s.name))
+			s.size_bytes = 0;
+		else if (str_empty(s.backup_id))
+			s.size_bytes = data_size(v, &s);
+		*array_push(&ret, &v->arena) = s;
+	}
+	return ret;
 }
 
-static int
-check_room_for(struct homes_view *v, const struct snapshots *all,
-	       bool are_restored, struct err *e)
+int
+data_check_sized(struct homes_view *v, const struct snapshots *all,
+		 struct err *e)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
 		uint64_t bytes = 0;
 
 		for (uint32_t k = 0; k < all->count; k++)
-			if (str_eq(all->v[k].node_id, all->v[i].node_id) &&
-			    (are_restored || takes_room(v, &all->v[k])))
-				bytes += data_size(v, &all->v[k]);
+			if (str_eq(all->v[k].node_id, all->v[i].node_id))
+				bytes += all->v[k].size_bytes;
 		if (data_check_room(v, all->v[i].node_id, bytes, e) < 0)
 			return -ENOSPC;
 	}
@@ -480,12 +497,7 @@ int
 data_check_copies(struct homes_view *v, const struct snapshots *all,
 		  struct err *e)
 {
-	return check_room_for(v, all, false, e);
-}
+	const struct snapshots sized = data_sized(v, all, DATA_IS_COPIED);
 
-int
-data_check_restores(struct homes_view *v, const struct snapshots *all,
-		    struct err *e)
-{
-	return check_room_for(v, all, true, e);
+	return data_check_sized(v, &sized, e);
 }

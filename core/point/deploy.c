@@ -3,6 +3,8 @@
  * point is refused. If the point fails later, no task of the new version has
  * started (take_hold()), and commit.c rolls the deployment back.
  */
+#include <errno.h>
+
 #include "core/api/impact/impact_impl.h"
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
@@ -13,7 +15,7 @@
 #include "core/model/image/load.h"
 #include "core/model/settings.h"
 #include "core/model/stack/behavior.h"
-#include "core/point/points.h"
+#include "core/point/yield.h"
 #include "core/state/tags.h"
 
 #define POINT_IMPACT "restore-point"
@@ -205,6 +207,42 @@ awaits_job(struct homes_view *v, const char *stack,
 		.is_refused;
 }
 
+/* After a failed version, the data from before it is worth more than the
+ * current data. Returns that point if the disk cannot hold both, or NULL. */
+static const struct point *
+kept_instead(struct homes_view *v, const struct point *p,
+	     const struct stack_data *data)
+{
+	const struct snapshots sized =
+		data_sized(v, &data->snapshots, DATA_IS_COPIED);
+	struct room_need need = take_need(p);
+	struct points doomed = { 0 };
+
+	need.is_failing = false;
+	return !p->has_worked && yield_judge_all(v, need, &sized, &doomed) ==
+					 ROOM_COSTS_POINTS
+		       ? doomed.v[doomed.count - 1]
+		       : NULL;
+}
+
+struct beginning {
+	uint64_t *rand_state;
+	struct point *made;
+	const struct point *kept; /* see kept_instead() */
+};
+
+static int
+begin_point(struct homes_view *v, const struct point *like,
+	    const struct stack_data *data, struct beginning *ret, struct err *e)
+{
+	const int r = take_reserve(v, like, &ret->made, e)
+			      ?: take_begin_yielding(v, ret->rand_state,
+						     ret->made, data, e);
+
+	ret->kept = r == -ENOSPC ? kept_instead(v, ret->made, data) : NULL;
+	return r;
+}
+
 /* It begins the point in a view that is then dropped. */
 void
 deploy_assess(struct assessment *w)
@@ -215,7 +253,7 @@ deploy_assess(struct assessment *w)
 	uint64_t rand_state = 1;
 	struct stack_data data;
 	struct homes_view v;
-	struct point *made = NULL;
+	struct beginning b = { .rand_state = &rand_state };
 	struct err e;
 
 	if (need.stack == NULL || need.is_stated || need.is_restart ||
@@ -224,8 +262,7 @@ deploy_assess(struct assessment *w)
 	data = recreated_data(w->c, need.stack);
 	control_view(w->c->env, &v);
 	if (data.snapshots.count > 0 &&
-	    (take_reserve(&v, &like, &made, &e) < 0 ||
-	     take_begin(&v, &rand_state, made, &data, &e) < 0))
+	    begin_point(&v, &like, &data, &b, &e) < 0 && b.kept == NULL)
 		impact_add(
 			w,
 			awaits_job(&w->v, need.stack, &data) ? IMPACT_WAITS
@@ -260,11 +297,11 @@ join_point(struct control *c, const struct point *p, bool is_optional,
 }
 
 static int
-point_before(struct control *c, const struct point *like,
+point_before(struct control *c, const struct point *like, bool is_stated,
 	     struct stack_answer *said, struct err *e)
 {
 	const struct point *shared = shared_point(c, like->stack);
-	struct point *made = NULL;
+	struct beginning b = { .rand_state = c->env->rand_state };
 	struct stack_data data;
 	struct homes_view v;
 	int r = 0;
@@ -277,13 +314,22 @@ point_before(struct control *c, const struct point *like,
 	data = recreated_data(c, like->stack);
 	control_view(c->env, &v);
 	if (data.snapshots.count > 0)
-		r = take_reserve(&v, like, &made, e)
-			    ?: take_begin(&v, c->env->rand_state, made, &data,
-					  e);
-	if (r == 0 && made != NULL && said != NULL)
-		said->point = arena_strdup(c->a, made->head.id);
+		r = begin_point(&v, like, &data, &b, e);
+	if (r == 0 && b.made != NULL && said != NULL)
+		said->point = arena_strdup(c->a, b.made->head.id);
+	if (is_stated)
+		b.kept = NULL;
+	if (b.kept != NULL && said != NULL)
+		strings_add(
+			&said->warnings, c->a,
+			arena_printf(c->a,
+				     "The disk has room for only one restore "
+				     "point, so this deployment creates none: "
+				     "%s stays, "
+				     "with the data from before the failure.",
+				     point_name(b.kept, c->a)));
 	homes_view_end(&v, r == 0 ? &c->ret->tx : NULL);
-	return r;
+	return b.kept != NULL ? 0 : r;
 }
 
 static bool
@@ -308,7 +354,8 @@ deploy_amend(struct control *c, struct stack_answer *said)
 	like.author = history_author(c);
 	like.is_optional =
 		!need.is_stated && (need.is_restart || is_accepted(c->r));
-	if (point_before(c, &like, said, &e) < 0 && !like.is_optional)
+	if (point_before(c, &like, need.is_stated, said, &e) < 0 &&
+	    !like.is_optional)
 		control_error(c->ret, 409,
 			      "nothing was deployed, because a restore point "
 			      "could not be created first (use "

@@ -1,5 +1,4 @@
-/* due.c - takes points on a schedule, and deletes old automatic points. Only
- * these are deleted without a user. */
+/* due.c - takes points on a schedule, and deletes old automatic points. */
 #include "core/api/stack/stack.h"
 #include "core/api/volume/volume.h"
 #include "core/backup/backups.h"
@@ -30,11 +29,14 @@ due_schedule(const struct state *s, const char *stack)
 
 /* ---- retention ----------------------------------------------------------- */
 
-static bool
-is_in_use(const struct state *s, const struct point *p)
+bool
+due_is_in_use(const struct state *s, const struct point *p)
 {
 	state_each (struct fill, f, s, OBJECT_FILL)
-		if (f->phase != FILL_ENDED && str_eq(f->point_id, p->head.id))
+		if (f->phase != FILL_ENDED &&
+		    (str_eq(f->point_id, p->head.id) ||
+		     (!str_empty(f->undo) && str_eq(f->stack, p->stack) &&
+		      p->origin == POINT_BEFORE_RETURN)))
 			return true;
 	return p->stops_deploy;
 }
@@ -71,8 +73,9 @@ kind_of(struct homes_view *v, const struct point *p)
 static bool
 must_stay(struct homes_view *v, const struct point *p)
 {
-	return is_in_use(v->state, p) || (p->origin == POINT_BEFORE_DEPLOY &&
-					  p == point_for_rollback(v, p->stack));
+	return due_is_in_use(v->state, p) ||
+	       (p->origin == POINT_BEFORE_DEPLOY &&
+		p == point_for_rollback(v, p->stack));
 }
 
 static int64_t
@@ -89,12 +92,13 @@ limit_of(struct homes_view *v, const char *stack, enum kind kind)
 		       : POINTS_MAX;
 }
 
-/* A failure stays until the next attempt has ended. */
+/* A failure stays until the next attempt has ended, and a point without its
+ * snapshots until there is a newer one. */
 static void
 retain(struct homes_view *v, const char *stack)
 {
 	const struct points all = take_list(v->state, stack, &v->arena);
-	bool has_later[POINT_FOUND] = { false };
+	bool has_later[POINT_FOUND] = { false }, has_ready = false;
 	int64_t left[KINDS];
 
 	for (int kind = 0; kind < KINDS; kind++)
@@ -102,8 +106,12 @@ retain(struct homes_view *v, const char *stack)
 	for (uint32_t i = all.count; i > 0; i--) {
 		const struct point *p = all.v[i - 1];
 
+		if (data_is_deleted(p) && p->phase == POINT_READY &&
+		    has_ready && !p->is_loss && !must_stay(v, p))
+			take_delete(v, p);
+		has_ready |= p->phase == POINT_READY;
 		if (!due_is_automatic(p) || p->phase == POINT_TAKING ||
-		    p->phase == POINT_DELETING)
+		    p->phase == POINT_DELETING || data_is_deleted(p))
 			continue;
 		if ((p->phase == POINT_READY ? left[kind_of(v, p)]-- <= 0
 					     : has_later[p->origin]) &&
@@ -147,18 +155,18 @@ is_on(const struct point *p, const char *node_id)
 
 /* The newest point of a stack stays, and so do the last one from before a
  * deployment and the one that a rollback would use. */
-static bool
-can_be_spared(struct homes_view *v, const struct point *p)
+bool
+due_is_superseded(struct homes_view *v, const struct point *p)
 {
 	const struct state *s = v->state;
 
 	state_each (struct point, x, s, OBJECT_POINT)
 		if (x->phase == POINT_READY && str_eq(x->stack, p->stack) &&
 		    x->head.made > p->head.made &&
-		    x->origin != POINT_FOR_COPY &&
+		    x->origin != POINT_FOR_COPY && !data_is_deleted(x) &&
 		    (p->origin == POINT_BY_SCHEDULE ||
 		     (x->origin == p->origin && x->has_worked)))
-			return !is_in_use(s, p) &&
+			return !due_is_in_use(s, p) &&
 			       p != point_for_rollback(v, p->stack);
 	return false;
 }
@@ -176,7 +184,7 @@ make_room(struct homes_view *v, const struct node_object *n)
 			return;
 		if (p->phase == POINT_READY && due_is_automatic(p) &&
 		    (oldest == NULL || p->head.made < oldest->head.made) &&
-		    can_be_spared(v, p))
+		    !data_is_deleted(p) && due_is_superseded(v, p))
 			oldest = p;
 	}
 	if (oldest != NULL)
@@ -268,7 +276,7 @@ due_points_step(struct controllers *m, struct plan *p)
 	struct strings seen = { 0 };
 
 	state_each (struct point, o, m->state, OBJECT_POINT) {
-		if (!due_is_automatic(o) ||
+		if (!(due_is_automatic(o) || data_is_deleted(o)) ||
 		    !focus_has(v->focus, FOCUS_STACK, o->stack) ||
 		    strings_has(&seen, o->stack))
 			continue;

@@ -54,7 +54,7 @@ expiry_renew(struct control *c)
 void
 expiry_step(struct controllers *m, struct plan *p)
 {
-	struct expiry *x = feature_state(m, &point_feature);
+	struct point_memory *x = feature_state(m, &point_feature);
 
 	x->is_due = false;
 	tags_each (struct service, s, m->state, SERVICES_LABELED,
@@ -95,7 +95,7 @@ try_removal(struct feature_node *n, const char *stack)
 void
 expiry_ask(struct feature_node *n)
 {
-	struct expiry *x = feature_state(n->controllers, &point_feature);
+	struct point_memory *x = feature_state(n->controllers, &point_feature);
 
 	if (!x->is_due)
 		return;

@@ -13,6 +13,7 @@
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/point/stored.h"
+#include "core/point/yield.h"
 #include "core/model/compose_names.h"
 
 #define KEPT_NS (600 * NS_PER_S) /* after its end, for a client that waits */
@@ -73,6 +74,25 @@ fill_add(struct homes_view *v, struct fill *f, const struct snapshot *from,
 	}
 	model_copy(&fill_item_type, &like, object_arena(f), item);
 	return item;
+}
+
+/* A rollback uses up its own point before it costs another one. */
+struct room_need
+fill_need(const struct fill *f)
+{
+	return (struct room_need){ .stack = f->is_from_backup ? f->stack : NULL,
+				   .purpose = "a restore",
+				   .source_id = f->point_id,
+				   .is_urgent = true };
+}
+
+bool
+fill_uses_up(const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++)
+		if (f->items.v[i].moves)
+			return true;
+	return false;
 }
 
 void
@@ -209,12 +229,19 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 	return f->purpose == FILL_CARRY ? carry_obstacle(v, f, p) : NULL;
 }
 
-/* Returns whether all copies are complete, and no other job has to go first. */
+/* A snapshot is moved at the last moment, because a failure would lose it. */
 static bool
-are_ready(struct homes_view *v, const struct fill *f)
+is_due(const struct fill *f, const struct fill_item *item)
+{
+	return !item->moves || f->phase == FILL_COMMITTING;
+}
+
+bool
+fill_is_ready(struct homes_view *v, const struct fill *f)
 {
 	for (uint32_t i = 0; i < f->items.count; i++)
-		if (!is_filled(v, f, &f->items.v[i]) ||
+		if ((is_due(f, &f->items.v[i]) &&
+		     !is_filled(v, f, &f->items.v[i])) ||
 		    conflict_of(v, f, &f->items.v[i]).job != NULL)
 			return false;
 	return true;
@@ -458,7 +485,7 @@ await_point(struct plan *p, const struct fill *f)
 		state_get(p->m->state, OBJECT_POINT, f->point_id);
 	struct fill *to;
 
-	if (from->phase != POINT_READY ||
+	if (from->phase != POINT_READY || f->awaits_room ||
 	    (f->is_from_backup && !stored_has_arrived(p, f)))
 		return;
 	enter_phase(&p->homes, f, FILL_COPYING);
@@ -475,7 +502,7 @@ await_point(struct plan *p, const struct fill *f)
 static void
 await_copies(struct plan *p, const struct fill *f)
 {
-	if (!are_ready(&p->homes, f))
+	if (!fill_is_ready(&p->homes, f))
 		return;
 	if (f->purpose == FILL_RETURN)
 		enter_phase(&p->homes, f, FILL_STOPPING);
@@ -490,7 +517,7 @@ await_stop(struct plan *p, const struct fill *f)
 		return;
 	if (f->purpose == FILL_CARRY && carry_may_copy(&p->homes, f))
 		enter_phase(&p->homes, f, FILL_WAITING);
-	else if (f->purpose != FILL_CARRY && are_ready(&p->homes, f))
+	else if (f->purpose != FILL_CARRY && fill_is_ready(&p->homes, f))
 		enter_phase(&p->homes, f, FILL_COMMITTING);
 }
 
@@ -651,8 +678,9 @@ uses_up(const struct homes_view *v, const struct fill *f,
 
 	for (uint32_t i = 0; i < f->items.count; i++)
 		readers += str_eq(f->items.v[i].from.id, item->from.id);
-	return p != NULL && p->origin == POINT_FOR_COPY && readers == 1 &&
-	       !f->is_from_backup;
+	return item->moves ||
+	       (p != NULL && p->origin == POINT_FOR_COPY && readers == 1 &&
+		(!f->is_from_backup || is_folder(item)));
 }
 
 /* restic has already filled a volume's copy, so the node only confirms that it
@@ -678,7 +706,7 @@ order_for(struct homes_view *v, const struct fill *f,
 {
 	const struct replacement r = replacement_of(f, item);
 
-	if (f->phase >= FILL_COPYING &&
+	if (f->phase >= FILL_COPYING && is_due(f, item) &&
 	    f->phase <=
 		    (f->purpose == FILL_CARRY ? FILL_COPYING : FILL_COMMITTING))
 		return order_fill(replace_name(r),

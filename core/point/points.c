@@ -6,7 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/references.h"
-#include "core/model/backup_job.h"
+#include "core/point/yield.h"
 
 static void
 step(struct controllers *m, struct plan *p)
@@ -14,6 +14,7 @@ step(struct controllers *m, struct plan *p)
 	take_step(m, p);
 	fill_step(m, p);
 	due_points_step(m, p);
+	yield_step(m, p);
 	expiry_step(m, p);
 }
 
@@ -23,9 +24,12 @@ changed(struct controllers *m, const struct change *c)
 {
 	if (c->type == OBJECT_POINT || c->type == OBJECT_FILL)
 		m->homes.due = true;
-	if (c->type == OBJECT_BACKUP_JOB)
-		return ((const struct backup_job *)(c->after ?: c->before))
-			       ->delivery != NULL;
+	if (c->type == OBJECT_BACKUP_JOB) {
+		const struct backup_job *j =
+			(const struct backup_job *)(c->after ?: c->before);
+
+		return j->delivery != NULL || j->awaits_room;
+	}
 	if (c->type != OBJECT_TASK)
 		return false;
 	state_each (struct fill, f, m->state, OBJECT_FILL)
@@ -162,7 +166,8 @@ static const struct checklist_item checklist[] = {
 
 const struct feature point_feature = {
 	.name = "point",
-	.size = sizeof(struct expiry),
+	.size = sizeof(struct point_memory),
+	.fini = freed_fini,
 	.wakes = ON_VOLUMES | ON(POINT) | ON(FILL) | ON(SERVICE) | ON(ENTRY) |
 		 ON(NODE),
 	.changed = changed,

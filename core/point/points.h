@@ -6,8 +6,8 @@
  * (carry.c). A rollback can also take its data from backups (stored.h).
  *
  *  1. While a point is taken, no task of another version of its stack starts.
- *  2. A snapshot is deleted only with its point. A point that a user created,
- *     or that undoes a rollback, is deleted only by a user.
+ *  2. A snapshot is deleted only with its point, or for its disk space
+ *     (yield.h). A point that a user created is deleted only by a user.
  *  3. A rollback (a "return") changes nothing until all its copies are complete
  *     and all tasks have stopped. One transaction then changes the specs and
  *     volumes, and saves their previous state as a point.
@@ -24,6 +24,14 @@
 #include "core/model/stack/settings.h"
 
 extern const struct feature point_feature;
+
+/* The state of the feature's controller. */
+struct point_memory {
+	bool is_due;	  /* a preview has expired */
+	struct map disks; /* by node ID; see freed.c */
+	struct arena arena;
+};
+struct room_need;
 
 /* ---- data.c: the volumes of a stack -------------------------------------- */
 
@@ -49,6 +57,8 @@ const struct volume_fact *data_fact(const struct homes_view *v,
 const char *data_trouble(struct homes_view *v, const struct snapshot *s);
 /* Returns whether all snapshots of p can be read now. */
 bool data_point_is_usable(struct homes_view *v, const struct point *p);
+/* Returns whether the snapshots of p were deleted for their disk space. */
+bool data_is_deleted(const struct point *p);
 /* See struct feature. */
 enum point_standing data_find_point(const struct control_env *env,
 				    const char *stack, uint64_t entry);
@@ -57,12 +67,16 @@ uint64_t data_size(const struct homes_view *v, const struct snapshot *s);
 /* Fails with -ENOSPC if these bytes would leave the node's disk nearly full. */
 int data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 		    struct err *e);
+enum data_way { DATA_IS_COPIED, DATA_IS_RESTORED };
+/* Returns the snapshots, with the room that each needs as its size_bytes. */
+struct snapshots data_sized(struct homes_view *v, const struct snapshots *all,
+			    enum data_way way);
+/* Like data_check_room(), for the result of data_sized(). */
+int data_check_sized(struct homes_view *v, const struct snapshots *all,
+		     struct err *e);
 /* The same for a copy of each snapshot. */
 int data_check_copies(struct homes_view *v, const struct snapshots *all,
 		      struct err *e);
-/* The same for a restore of each from its backup. */
-int data_check_restores(struct homes_view *v, const struct snapshots *all,
-			struct err *e);
 /* Returns the name of the volume that a slot of s has at the path, or NULL. */
 const char *data_name_at(struct homes_view *v, const struct service *s,
 			 const struct snapshot_use *use, const char *node_id);
@@ -76,6 +90,7 @@ struct points {
 	const struct point **v; /* the oldest first */
 	uint32_t count;
 };
+void take_sort(struct points *all);
 struct points take_list(const struct state *s, const char *stack,
 			struct arena *a);
 /* Adds a point of like->stack as it is now, without snapshots. For a deployment
@@ -85,6 +100,13 @@ struct point *take_new(struct homes_view *v, const struct point *like);
  * cannot. */
 int take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 	       const struct stack_data *data, struct err *e);
+/* Like take_begin(), but p may wait until other copies have made room. Only a
+ * deployment displaces the stack's last points. */
+int take_begin_yielding(struct homes_view *v, uint64_t *rand_state,
+			struct point *p, const struct stack_data *data,
+			struct err *e);
+/* Returns the need of such a point, without a node. */
+struct room_need take_need(const struct point *p);
 /* Calls take_new() for like->stack, unless the stack is busy. */
 int take_reserve(struct homes_view *v, const struct point *like,
 		 struct point **ret, struct err *e);
@@ -93,6 +115,9 @@ int take_stack(struct homes_view *v, uint64_t *rand_state,
 	       const struct point *like, struct point **ret, struct err *e);
 void take_fail(struct point *p, const char *why);
 void take_delete(struct homes_view *v, const struct point *p);
+/* The point stays in the list, and says what needed its room. */
+void take_delete_snapshots(struct homes_view *v, const struct point *p,
+			   const char *purpose);
 void take_step(struct controllers *m, struct plan *p);
 void take_orders(struct homes_view *v, struct addressed_orders *to);
 const struct why *take_hold(const struct state *state, const struct service *s,
@@ -102,6 +127,9 @@ const struct why *take_hold(const struct state *state, const struct service *s,
 
 void due_points_step(struct controllers *m, struct plan *p);
 bool due_is_automatic(const struct point *p);
+bool due_is_in_use(const struct state *s, const struct point *p);
+/* Returns whether a newer point makes this automatic one dispensable. */
+bool due_is_superseded(struct homes_view *v, const struct point *p);
 /* Returns the stack's schedule, or NULL. */
 const char *due_schedule(const struct state *s, const char *stack);
 /* Returns the point that p, once it is ready, would displace, if its snapshots
@@ -155,6 +183,12 @@ const char *fill_obstacle(struct homes_view *v, const struct fill *f);
 /* Returns where the folder of an item goes when it is replaced. */
 const char *fill_aside(struct homes_view *v, const struct fill *f,
 		       const struct fill_item *item);
+/* Returns the need of a return, without a node. */
+struct room_need fill_need(const struct fill *f);
+/* Returns whether all copies are complete, and no other job has to go first. */
+bool fill_is_ready(struct homes_view *v, const struct fill *f);
+/* Returns whether f takes the snapshots of its point instead of copies. */
+bool fill_uses_up(const struct fill *f);
 void fill_fail(struct fill *f, const char *why);
 void fill_step(struct controllers *m, struct plan *p);
 void fill_orders(struct homes_view *v, struct addressed_orders *to);
@@ -187,10 +221,6 @@ extern const struct feature_part commit_part;
 
 /* ---- expiry.c ------------------------------------------------------------ */
 
-/* The state of the feature's controller. */
-struct expiry {
-	bool is_due; /* a preview has expired */
-};
 void expiry_step(struct controllers *m, struct plan *p);
 /* Renews the expiry of all services on a deployment, even if it changes
  * nothing. */

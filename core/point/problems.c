@@ -34,6 +34,7 @@ static bool
 is_promised(const struct search *s, const struct point *p)
 {
 	return p->phase == POINT_READY && !str_empty(p->stack) &&
+	       !data_is_deleted(p) &&
 	       controllers_has_stack(s->env->state, p->stack) &&
 	       p == point_for_rollback(s->homes, p->stack);
 }
@@ -59,7 +60,7 @@ is_lost(struct homes_view *v, const struct snapshot *s)
 
 	if (data_trouble(v, s) == NULL)
 		return false;
-	if (n == NULL || s->is_damaged)
+	if (n == NULL || s->is_damaged || !str_empty(s->deleted_for))
 		return true;
 	return homes_is_lost(v, n) ? n->maintenance == 0 : r != NULL && !r->cut;
 }
@@ -74,7 +75,8 @@ find_point_lost(const struct search *s, const void *object, struct problem *ret)
 	for (uint32_t i = 0; i < p->snapshots.count && x == NULL; i++)
 		if (is_lost(s->homes, &p->snapshots.v[i]))
 			x = &p->snapshots.v[i];
-	if (x == NULL || !is_promised(s, p) ||
+	if (x == NULL ||
+	    !(is_promised(s, p) || (p->is_loss && p->phase == POINT_READY)) ||
 	    predates_restore(s->env->state, p))
 		return false;
 	n = homes_node(s->homes, x->node_id);

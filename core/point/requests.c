@@ -441,7 +441,8 @@ cancel_fill(struct control *c)
 
 	if (f == NULL)
 		f = state_get(c->env->state, OBJECT_FILL, c->r->target);
-	if (f == NULL || f->phase >= FILL_ARRIVING) {
+	if (f == NULL || f->phase >= FILL_ARRIVING ||
+	    (f->phase == FILL_COMMITTING && fill_uses_up(f))) {
 		control_error(c->ret, 409,
 			      "no data is being copied for %.80s, or it is too "
 			      "late to cancel: see \"swarm stack history\"",

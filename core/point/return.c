@@ -19,6 +19,7 @@
 #include "core/model/team/user.h"
 #include "core/point/closed_copy.h"
 #include "core/point/stored.h"
+#include "core/point/yield.h"
 #include "core/protocol/volume/unnamed.h"
 
 struct planning {
@@ -390,7 +391,8 @@ warn_of_the_rest(struct planning *w)
 	if (w->stored == NULL || controllers_has_stack(w->v.state, w->p->stack))
 		warn(w, "All tasks of the stack will restart. Its current "
 			"state is "
-			"saved as a new restore point.");
+			"saved as a new restore point, which is kept until its "
+			"disk space is needed.");
 }
 
 static bool
@@ -507,6 +509,49 @@ plan_beside(struct planning *w, struct err *e)
 	return r;
 }
 
+/* ---- disk space ---------------------------------------------------------- */
+
+static void
+use_up_point(struct planning *w)
+{
+	for (uint32_t i = 0; i < w->f->items.count; i++)
+		w->f->items.v[i].moves = true;
+	warn(w, arena_printf(w->c->a,
+			     "The disk has no room for another copy, so the "
+			     "rollback uses up restore point %s.",
+			     w->name));
+}
+
+/* The fill has an item for each copied snapshot, in the same order. */
+static int
+plan_room(struct planning *w, struct err *e)
+{
+	const struct snapshots sized = data_sized(
+		&w->v, &w->copied,
+		w->stored != NULL ? DATA_IS_RESTORED : DATA_IS_COPIED);
+	struct points doomed = { 0 };
+	const enum room room =
+		yield_judge_all(&w->v, fill_need(w->f), &sized, &doomed);
+
+	for (uint32_t i = 0; i < sized.count; i++)
+		w->f->items.v[i].from.size_bytes = sized.v[i].size_bytes;
+	if (room == ROOM_IS_MISSING && w->stored == NULL && !is_beside(w)) {
+		use_up_point(w);
+		return 0;
+	}
+	if (room == ROOM_IS_FREE || room == ROOM_IS_MISSING)
+		return data_check_sized(&w->v, &sized, e);
+	w->f->awaits_room = true;
+	w->f->waits = DEMAND_WAITS;
+	for (uint32_t i = 0; i < doomed.count; i++)
+		if (str_eq(doomed.v[i]->stack, w->source))
+			warn(w, arena_printf(w->c->a,
+					     "Restore point %s will be deleted "
+					     "first, to make room.",
+					     point_name(doomed.v[i], w->c->a)));
+	return 0;
+}
+
 /* ---- the request --------------------------------------------------------- */
 
 static int
@@ -579,8 +624,7 @@ plan_return(struct planning *w, struct err *e)
 		stored_start(w->stored, w->f);
 	if (!is_beside(w))
 		warn_of_the_rest(w);
-	return (w->stored != NULL ? stored_check_room
-				  : data_check_copies)(&w->v, &w->copied, e);
+	return plan_room(w, e);
 }
 
 void

@@ -400,24 +400,6 @@ stored_start(struct stored *w, struct fill *f)
 	}
 }
 
-int
-stored_check_room(struct homes_view *v, const struct snapshots *all,
-		  struct err *e)
-{
-	for (uint32_t i = 0; i < all->count; i++) {
-		uint64_t bytes = 0;
-
-		for (uint32_t k = 0; k < all->count; k++)
-			if (str_eq(all->v[k].node_id, all->v[i].node_id))
-				bytes += all->v[k].size_bytes *
-					 (source_is_path(all->v[k].name) ? 2
-									 : 1);
-		if (data_check_room(v, all->v[i].node_id, bytes, e) < 0)
-			return -ENOSPC;
-	}
-	return 0;
-}
-
 /* ---- the fill ------------------------------------------------------------ */
 
 const char *

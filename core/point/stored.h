@@ -23,9 +23,6 @@ struct stored {
 int stored_begin(struct stored *w, const struct point **ret, struct err *e);
 /* Adds the jobs that restore the items of f, and the missing images. */
 void stored_start(struct stored *w, struct fill *f);
-/* Like data_check_copies(), for the snapshots of that point. */
-int stored_check_room(struct homes_view *v, const struct snapshots *all,
-		      struct err *e);
 
 /* Returns why a job of f has failed, or NULL. */
 const char *stored_obstacle(struct homes_view *v, const struct fill *f);

@@ -11,7 +11,7 @@
 #include "core/manager/homes/stay.h"
 #include "core/manager/update/revision.h"
 #include "core/model/naming.h"
-#include "core/point/points.h"
+#include "core/point/yield.h"
 #include "core/state/tags.h"
 
 #define FAILED_KEPT_NS (600 * NS_PER_S) /* for a manually created point */
@@ -29,6 +29,13 @@ by_age(const void *x, const void *y)
 	return a->head.made < b->head.made ? -1 : a->head.made > b->head.made;
 }
 
+void
+take_sort(struct points *all)
+{
+	if (all->count > 1)
+		qsort(all->v, all->count, sizeof(const void *), by_age);
+}
+
 struct points
 take_list(const struct state *s, const char *stack, struct arena *a)
 {
@@ -37,8 +44,7 @@ take_list(const struct state *s, const char *stack, struct arena *a)
 	tags_each (struct point, p, s, POINTS_OF_STACK, stack)
 		if (p->origin != POINT_FOR_COPY)
 			*array_push(&ret, a) = p;
-	if (ret.count > 1)
-		qsort(ret.v, ret.count, sizeof(const void *), by_age);
+	take_sort(&ret);
 	return ret;
 }
 
@@ -196,21 +202,24 @@ check_room(struct homes_view *v, const struct point *old,
 	return data_check_copies(v, &copied, e);
 }
 
-int
-take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
-	   const struct stack_data *data, struct err *e)
+static int
+check_sources(struct homes_view *v, const struct snapshots *all, struct err *e)
 {
-	const struct point *old =
-		str_empty(p->stack) ? NULL : due_displaced(v, p);
+	for (uint32_t i = 0; i < all->count; i++)
+		if (check_source(v, &all->v[i], e) < 0)
+			return -EBUSY;
+	return 0;
+}
+
+/* The snapshots of old, which may be NULL, are refreshed where possible. */
+static void
+begin_with(struct homes_view *v, uint64_t *rand_state, struct point *p,
+	   const struct stack_data *data, const struct point *old)
+{
 	const struct snapshots all = recreated_present(v, p, &data->snapshots);
 	struct arena *a = object_arena(p);
 	bool refreshes = false;
 
-	for (uint32_t i = 0; i < all.count; i++)
-		if (check_source(v, &all.v[i], e) < 0)
-			return -EBUSY;
-	if (check_room(v, old, &all, e) < 0)
-		return -ENOSPC;
 	for (uint32_t i = 0; i < all.count; i++) {
 		struct snapshot s = all.v[i];
 		const struct snapshot *base = base_in(v, old, &s);
@@ -224,6 +233,56 @@ take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
 		take_delete(v, old);
 	p->uncovered = strings_copy(&data->uncovered, a);
 	p->phase = POINT_TAKING;
+}
+
+int
+take_begin(struct homes_view *v, uint64_t *rand_state, struct point *p,
+	   const struct stack_data *data, struct err *e)
+{
+	const struct point *old =
+		str_empty(p->stack) ? NULL : due_displaced(v, p);
+	const struct snapshots all = recreated_present(v, p, &data->snapshots);
+	const int r = check_sources(v, &all, e) ?: check_room(v, old, &all, e);
+
+	if (r == 0)
+		begin_with(v, rand_state, p, data, old);
+	return r;
+}
+
+struct room_need
+take_need(const struct point *p)
+{
+	return (struct room_need){ .stack = p->origin == POINT_BEFORE_DEPLOY
+						    ? p->stack
+						    : NULL,
+				   .purpose = "a newer restore point",
+				   .is_failing = !p->has_worked,
+				   .is_urgent = true };
+}
+
+/* To refresh a point that has to go anyway is much quicker than a new copy. */
+int
+take_begin_yielding(struct homes_view *v, uint64_t *rand_state, struct point *p,
+		    const struct stack_data *data, struct err *e)
+{
+	struct points doomed = { 0 };
+	const struct snapshots all = recreated_present(v, p, &data->snapshots);
+	const struct snapshots sized = data_sized(v, &all, DATA_IS_COPIED);
+	const enum room room =
+		yield_judge_all(v, take_need(p), &sized, &doomed);
+	const struct point *old = due_displaced(v, p);
+	struct err ignored;
+
+	if (room == ROOM_IS_FREE || room == ROOM_IS_MISSING)
+		return take_begin(v, rand_state, p, data, e);
+	if (check_sources(v, &all, e) < 0)
+		return -EBUSY;
+	if (old == NULL && room == ROOM_COSTS_POINTS &&
+	    str_eq(doomed.v[0]->stack, p->stack) &&
+	    due_is_automatic(doomed.v[0]))
+		old = doomed.v[0];
+	p->awaits_room = old == NULL || check_room(v, old, &all, &ignored) < 0;
+	begin_with(v, rand_state, p, data, p->awaits_room ? NULL : old);
 	return 0;
 }
 
@@ -258,7 +317,9 @@ take_stack(struct homes_view *v, uint64_t *rand_state, const struct point *like,
 	const struct stack_data data = data_of_stack(v, like->stack);
 
 	return take_reserve(v, like, ret, e)
-		       ?: take_begin(v, rand_state, *ret, &data, e);
+		       ?: (like->origin == POINT_BY_HAND
+				   ? take_begin_yielding
+				   : take_begin)(v, rand_state, *ret, &data, e);
 }
 
 /* ---- the phases ---------------------------------------------------------- */
@@ -273,14 +334,9 @@ take_fail(struct point *p, const char *why)
 		p->state = (struct stack_state){ 0 };
 }
 
-void
-take_delete(struct homes_view *v, const struct point *p)
+static void
+discard_former_copies(struct homes_view *v, const struct point *p)
 {
-	struct point *to = homes_edit(v, p);
-
-	to->phase = POINT_DELETING;
-	to->stops_deploy = false;
-	to->state = (struct stack_state){ 0 };
 	for (uint32_t i = 0; i < p->snapshots.count; i++) {
 		const struct snapshot *s = &p->snapshots.v[i];
 		const struct volume_object *o =
@@ -291,6 +347,29 @@ take_delete(struct homes_view *v, const struct point *p)
 			identity_discard(
 				v, o, volume_copy_on(o, s->node_id, s->epoch));
 	}
+}
+
+void
+take_delete(struct homes_view *v, const struct point *p)
+{
+	struct point *to = homes_edit(v, p);
+
+	to->phase = POINT_DELETING;
+	to->stops_deploy = false;
+	to->state = (struct stack_state){ 0 };
+	discard_former_copies(v, p);
+}
+
+void
+take_delete_snapshots(struct homes_view *v, const struct point *p,
+		      const char *purpose)
+{
+	struct point *to = homes_edit(v, p);
+
+	for (uint32_t i = 0; i < to->snapshots.count; i++)
+		to->snapshots.v[i].deleted_for =
+			arena_strdup(object_arena(to), purpose);
+	discard_former_copies(v, p);
 }
 
 static struct snapshot_request
@@ -519,7 +598,8 @@ is_needed(struct homes_view *v, const char *node_id,
 	const struct point *p = owner_of(v->state, f).p;
 
 	(void)node_id;
-	return p != NULL ? p->phase < POINT_FAILED || is_base(v->state, f->id)
+	return p != NULL ? (p->phase < POINT_FAILED && !data_is_deleted(p)) ||
+				   is_base(v->state, f->id)
 			 : f->complete;
 }
 
@@ -533,7 +613,7 @@ take_orders(struct homes_view *v, struct addressed_orders *to)
 			struct snapshot_request w =
 				request_of(p, &p->snapshots.v[i]);
 
-			if (!carry_delays(v->state, p, &w))
+			if (!p->awaits_room && !carry_delays(v->state, p, &w))
 				snapshot_order(v, w, to);
 		}
 }
@@ -560,7 +640,11 @@ take_hold(const struct state *state, const struct service *s, struct arena *a)
 		    stack != NULL && !has_version(p, s))
 			return why_new(
 				a, REASON_AWAITS_DATA,
-				"waiting for a copy of data: restore point %s",
-				point_name(p, a));
+				"waiting for a copy of data: restore point "
+				"%s%s",
+				point_name(p, a),
+				p->awaits_room
+					? ", which waits for " DEMAND_WAITS
+					: "");
 	return NULL;
 }

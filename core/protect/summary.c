@@ -20,6 +20,7 @@
 #include "core/model/naming.h"
 #include "core/model/stack/behavior.h"
 #include "core/model/status.h"
+#include "core/point/yield.h"
 #include "core/protect/protect.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/state/tags.h"
@@ -166,6 +167,10 @@ version_text(struct homes_view *v, const char *stack, bool has_data)
 				 "there is no earlier restore point)";
 	for (uint32_t i = 0; why == NULL && i < p->snapshots.count; i++)
 		why = data_trouble(v, &p->snapshots.v[i]);
+	if (why == NULL && yield_threatens(v, p))
+		return "swarm rollback (add --with-data to restore the volumes "
+		       "as well, until a backup or a restore test needs the "
+		       "disk space of that restore point)";
 	return why == NULL
 		       ? "swarm rollback (add --with-data to restore the "
 			 "volumes as well)"

@@ -531,7 +531,10 @@ copies_open_incoming(const char *dir, const struct volume_order *o,
 static int
 use_up(struct change *c, struct err *e)
 {
-	const struct volume_fact snapshot = { COPY_POINT, .id = c->o->was_id };
+	const struct volume_fact snapshot = {
+		c->o->role == COPY_FORMER ? COPY_FORMER : COPY_POINT,
+		.id = c->o->was_id, .epoch = c->o->was_epoch
+	};
 	int r = 0;
 
 	if (!fs_exists(c->path))

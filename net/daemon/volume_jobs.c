@@ -19,6 +19,7 @@
 #include "exec/os/log.h"
 #include "exec/runner/runner.h"
 #include "net/daemon/daemon.h"
+#include "net/daemon/host_usage.h"
 #include "net/daemon/image_share.h"
 #include "net/socket/kept_connections.h"
 
@@ -45,8 +46,9 @@ struct job {
 	struct daemon *d;
 	uint64_t id; /* 0: it is a sender, for another node */
 	bool drops, done;
-	int pause_fd; /* for the shims, until its one pause; or -1 */
-	int peer_fd;  /* is kept if the job succeeds; or -1 */
+	bool changes_disk; /* the leader needs the new free space with it */
+	int pause_fd;	   /* for the shims, until its one pause; or -1 */
+	int peer_fd;	   /* is kept if the job succeeds; or -1 */
 	char *peer;
 	struct child *child;	       /* NULL: a snapshot waits for its turn */
 	struct snapshot_job *snapshot; /* or NULL */
@@ -114,6 +116,8 @@ static void
 deliver(struct job *j, const struct volume_result *r)
 {
 	j->done = r->kind == RESULT_DONE;
+	if (j->done && j->changes_disk && j->d->host_usage != NULL)
+		host_usage_disk(j->d);
 	if (j->id != SNAPSHOT_JOB) {
 		inbox_add(&j->d->inbox, EVENT_VOLUMES, .volumes = r);
 	} else if (j->done) {
@@ -305,6 +309,8 @@ start(struct daemon *d, struct volume_job job)
 	};
 	struct err e;
 
+	j->changes_disk = job.kind == JOB_STILL || job.kind == JOB_FILL ||
+			  job.kind == JOB_CHANGE;
 	for (uint32_t i = 0; i < job.orders.all.count; i++)
 		j->drops |= job.orders.all.v[i].verb == VOLUME_DROP;
 	if ((job.kind == JOB_RECEIVE || job.kind == JOB_STANDBY ||

@@ -117,7 +117,8 @@ add_readers(struct inquiry *q)
 		     p->phase == POINT_READY && p->origin != POINT_FOR_COPY &&
 		     i < p->snapshots.count;
 		     i++)
-			if (is_there(q, &p->snapshots.v[i]))
+			if (is_there(q, &p->snapshots.v[i]) &&
+			    str_empty(p->snapshots.v[i].deleted_for))
 				add(q, DEPENDS_POINT,
 				    point_name(p, &q->v->arena), p->stack);
 	state_each (struct fill, f, q->v->state, OBJECT_FILL)

@@ -122,10 +122,24 @@ clone_into(int data, int to)
 	       subvolume_snapshot(data, to, "_data", false) == 0;
 }
 
+/* A snapshot that is gone may have been moved by an earlier attempt. */
+static int
+check_moved(const struct filling *f, struct err *e)
+{
+	const struct volume_fact point = { COPY_POINT, .id = f->o->was_id };
+	const char *path;
+
+	if (!f->o->last || f->o->role != COPY_POINT ||
+	    !id_valid(str_or(point.id, "")))
+		return 0;
+	path = copies_path(f->dir, &point, f->a);
+	return fs_exists(path) ? check_files(path, e) : 0;
+}
+
 static int
 fill_volume(struct filling *f, struct err *e)
 {
-	const int to = copies_open_filled(f->dir, f->o, e);
+	const int to = check_moved(f, e) ?: copies_open_filled(f->dir, f->o, e);
 	int data;
 
 	if (to < 0 || faccessat(to, COPY_COMPLETE, F_OK, 0) == 0)
@@ -182,12 +196,30 @@ is_mount_point(const struct filling *f)
 	       own.stx_mnt_id != above.stx_mnt_id;
 }
 
+/* Returns false if the files have to be copied: from another file system, or
+ * from a subvolume, which may be read-only. */
+static bool
+move_into(struct filling *f, int data, int to)
+{
+	char *from =
+		realpath(arena_printf(f->a, "/proc/self/fd/%d", data), NULL);
+	const char *path = arena_strdup(f->a, str_or(from, ""));
+	struct stat own, above;
+	struct err ignored;
+
+	free(from);
+	return fstat(data, &own) == 0 && fstat(to, &above) == 0 &&
+	       own.st_dev == above.st_dev &&
+	       fs_write_synced_at(to, mark_of(f, path), "", 0, &ignored) == 0 &&
+	       fsync(to) == 0 && rename(path, f->data) == 0;
+}
+
 /* The mark is named first: a confined process cannot follow the path. */
 static int
 fill_folder(struct filling *f, struct err *e)
 {
 	const char *mark;
-	int to;
+	int to, data;
 
 	if (is_mount_point(f))
 		return err_set(e, -EXDEV,
@@ -207,8 +239,10 @@ fill_folder(struct filling *f, struct err *e)
 	to = open(f->beside, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (to < 0)
 		return cannot(e, "open", f->beside);
-	if (copy_into(f, open_snapshot(f, e), to, e) < 0 ||
-	    fs_write_synced_at(to, mark, "", 0, e) < 0)
+	data = open_snapshot(f, e);
+	if (!(data >= 0 && f->o->last && move_into(f, data, to)) &&
+	    (copy_into(f, data, to, e) < 0 ||
+	     fs_write_synced_at(to, mark, "", 0, e) < 0))
 		return -EIO;
 	return fsync(to) < 0 ? cannot(e, "sync", f->beside) : 0;
 }

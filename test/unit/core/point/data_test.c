@@ -305,15 +305,18 @@ T(in_a_pool_a_point_needs_no_room_for_a_copy)
 	shop_open(&s);
 	h = shop_host(&s, shop_volume(&s, "shop_data")->node_id);
 	for (uint32_t i = 0; i < h->facts.count; i++)
-		h->facts.v[i].size_bytes = (struct opt_u64){ true, 39 << 20 };
+		h->facts.v[i].size_bytes = (struct opt_u64){
+			true, h->facts.v[i].role == COPY_STILL ? 0 : 39 << 20
+		};
 	shop_round(&s);
 	controllers_usage(s.c.controllers, h->id, &u, s.c.now);
-	EQ(shop_ask(&s, ROLLBACK, NULL), 409);
-	SAYS(&s, "nearly full");
+	EQ(shop_ask(&s, ROLLBACK "&dry-run=true", NULL), 200);
+	SAYS(&s, "uses up restore point 1.1");
 	u.has_pool = true;
 	controllers_usage(s.c.controllers, h->id, &u, s.c.now);
 	EQ(shop_ask(&s, DRILL, NULL), 409);
 	shop_do(&s, ROLLBACK, NULL);
+	OK(strstr(s.answer, "uses up") == NULL);
 }
 
 T(a_loss_counts_until_the_lease_ends_and_without_one_until_now)

@@ -1,0 +1,152 @@
+"""A database of 25 GB on a server of 80 GB with ext4, at a hundredth of that size. The disk
+has room for the data and for one copy. No setting is changed."""
+import contextlib
+import os
+
+import backups
+from cluster import Cluster
+from disk import Disk
+from node import check, check_in, long, wait_for
+from shop import QUICK, Shop, service
+
+DATA_BYTES = 250_000_000
+RESTIC_S = 900  # it has a low priority on a busy machine
+THREATENED = "until a backup or a restore test needs the disk space"
+
+
+def grow(path, size):
+    """The repeated text takes room on the disk, but little in a backup."""
+    with open(path, "ab") as f:
+        for _ in range(size // 1_000_000):
+            f.write(b"rows" * 250_000)
+
+
+def free_bytes(m):
+    fs = os.statvfs(m.root)
+    return fs.f_bavail * fs.f_frsize
+
+
+def is_measured(m):
+    return any(v.get("Size", 0) >= DATA_BYTES for v in m.ask("GET", "/swarm/volumes").json()["Volumes"])
+
+
+@contextlib.contextmanager
+def server():
+    with Cluster() as c:
+        m = c.host(boot=False)
+        c.mounts.append(Disk(m.dir + "/disk", m.root, "781250k").where)
+        m.boot().init()
+        s = Shop(c)
+        s.version(1)
+        s.write("first")
+        s.rows = m.root + "/volumes/shop_rows/_data/rows"
+        grow(s.rows, DATA_BYTES)
+        wait_for("the database is measured", lambda: is_measured(m), 120)
+        yield s
+
+
+def backup(m, *words):
+    return m.swarm("backup", *words, stderr=True, timeout=RESTIC_S)
+
+
+def status(s):
+    """Also requires that there is no problem."""
+    wait_for("no problem is left", lambda: s.m.ask("GET", "/swarm/problems").json() == [])
+    return s.m.swarm("status", "shop")
+
+
+def usable(s):
+    return [name for name, state in zip(s.points(), s.points("Status")) if state == "ready"]
+
+
+def holds(s, text, version):
+    s.expect(text, version)
+    check(os.path.getsize(s.rows) == DATA_BYTES, "the database is incomplete")
+
+
+@long
+def test_it_lives_through_deployments_backups_restore_tests_and_a_restore():
+    with server() as s:
+        m = s.m
+        s.version(2)
+        s.version(3)
+        check(usable(s) == ["2.1"], s.points("Status"))
+        check_in(THREATENED, status(s))
+
+        backups.to_directory(s.c)
+        backup(m, "create")
+        check_in("deleted to make room for a backup", status(s))
+        check_in("deleted to make room for a backup", s.back(ok=False))
+        s.write("later")
+        s.version(4)  # the first restore test may be running
+        check(usable(s) == ["3.1"], s.points("Status"))
+        wait_for("no restore test runs", lambda: m.ask("GET", "/drills").json()[0]["Phase"] == "ended", RESTIC_S)
+        backup(m, "drill", "shop")
+
+        s.version(5)
+        first = [name for name in m.swarm("backup", "ls", "-q", "shop").split() if "." not in name][-1]
+        said = backup(m, "restore", "--at", first, "shop")
+        check_in("Restore point 4.1 will be deleted first", said)
+        holds(s, "first", 3)
+        said = m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split(), stderr=True)
+        check_in("uses up restore point", said)
+        holds(s, "later", 5)
+
+        backup(m, "create")
+        s.version(6)
+        status(s)
+        check(len(usable(s)) == 1, s.points("Status"))
+
+
+@long
+def test_a_broken_release_and_a_rollback_with_data_need_no_third_copy():
+    with server() as s:
+        stays = {"update_config": QUICK | {"failure_action": "pause", "monitor": "10s"}}
+        s.deploy({"db": service(0, "rows:/d"),
+                  "web": service(2, "files:/d", start="exit 1", deploy=stays)}, ok=False)
+        check_in("1.1 stays", s.version(3))
+        s.write("damaged")
+        check_in(THREATENED, status(s))
+        check_in("uses up restore point 1.1", s.back())
+        holds(s, "first", 1)
+        s.version(4, start="exit 1", ok=False)
+        s.version(5)
+        status(s)
+
+        s.m.swarm("stack", "point", "rm", "shop", *usable(s))
+        mine = [s.point()]
+        check_in("swarm stack point rm", s.version(6, ok=False))
+        check(usable(s) == mine, "the user's restore point was deleted")
+
+
+@long
+def test_a_restore_point_gives_way_to_a_growing_database():
+    with server() as s:
+        s.version(2)
+        grow(s.rows, free_bytes(s.m) - 20_000_000)
+        wait_for("the restore point is deleted", lambda: free_bytes(s.m) > DATA_BYTES)
+        check_in("deleted to make room for the running applications", s.m.swarm("problems", ok=False))
+        s.expect("first", 2)
+
+
+@long
+def test_a_bind_mount_is_restored_without_a_third_copy():
+    with Cluster() as c:
+        m = c.host(boot=False)
+        c.mounts.append(Disk(m.dir + "/disk", m.dir + "/server", "781250k").where)
+        m.root = m.dir + "/server/swarm"
+        m.boot().init()
+        s, folder = Shop(c), m.dir + "/server/rows"
+        os.mkdir(folder)
+        s.rows = folder + "/rows"
+        grow(s.rows, DATA_BYTES)
+        for version in 1, 2, 3:
+            s.deploy({"db": service(0, folder + ":/d"), "web": service(version, "files:/d")})
+        s.write("first")
+        backups.to_directory(c)
+        backup(m, "create")
+        s.write("later")
+        said = backup(m, "restore", "shop")
+        holds(s, "first", 3)
+        m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split())
+        holds(s, "later", 3)
