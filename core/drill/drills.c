@@ -161,6 +161,8 @@ follow_schedule(struct plan *p, const char *stack, bool may_begin)
 	at = demand_defer(v, stack, schedule, at);
 	if (at != BACKUP_NEVER && is_implied(v->state, stack))
 		at = implied_at(v, d, at);
+	if (at == 0 && d->started_at == 0)
+		at = demand_defer(v, stack, schedule, v->now.wall_ns);
 	if (at > v->now.wall_ns) {
 		if (at != BACKUP_NEVER)
 			plan_wake_at(p, at);

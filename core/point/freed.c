@@ -1,5 +1,7 @@
 /* freed.c - see yield.h. Without this, a second copy would be deleted for room
  * that the first one is about to free. */
+#include "core/base/str.h"
+#include "core/model/drill.h"
 #include "core/point/yield.h"
 
 /* The time for a node to delete a copy, and to report its disk again. */
@@ -13,11 +15,28 @@ struct disk_history {
 	uint64_t until_ms;
 };
 
+/* A restore test gives its volumes new IDs. */
+static const char *
+original_of(const struct state *s, const char *volume_id)
+{
+	state_each (struct drill, d, s, OBJECT_DRILL)
+		for (uint32_t i = 0; i < d->volumes.count; i++)
+			if (str_eq(d->volumes.v[i].volume_id, volume_id))
+				return d->volumes.v[i].of.volume_id;
+	return volume_id;
+}
+
+/* A copy that is being written has outgrown its last measurement. */
 uint64_t
 freed_size(const struct homes_view *v, const struct volume_fact *f)
 {
-	return f->size_bytes.set || f->id == NULL ? f->size_bytes.v
-						  : demand_of_volume(v, f->id);
+	const bool grows = !f->complete &&
+			   (f->role == COPY_INCOMING || f->role == COPY_STILL);
+
+	if ((f->size_bytes.set && !grows) || f->kind != VOLUME_PLAIN ||
+	    str_empty(f->id))
+		return f->size_bytes.v;
+	return demand_of_volume(v, original_of(v->state, f->id));
 }
 
 static struct disk_history *

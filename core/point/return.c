@@ -511,11 +511,12 @@ plan_beside(struct planning *w, struct err *e)
 
 /* ---- disk space ---------------------------------------------------------- */
 
+/* A snapshot in a pool needs no room, and may be read-only. */
 static void
 use_up_point(struct planning *w)
 {
 	for (uint32_t i = 0; i < w->f->items.count; i++)
-		w->f->items.v[i].moves = true;
+		w->f->items.v[i].moves = w->f->items.v[i].from.size_bytes > 0;
 	warn(w, arena_printf(w->c->a,
 			     "The disk has no room for another copy, so the "
 			     "rollback uses up restore point %s.",

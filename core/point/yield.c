@@ -114,10 +114,7 @@ temporary_bytes(const struct homes_view *v, const struct room_need *n)
 	for (uint32_t i = 0; i < r->facts.count; i++)
 		if (r->facts.v[i].role == COPY_STILL &&
 		    demand_takes_room(v, n->node_id, ""))
-			bytes +=
-				r->facts.v[i].complete
-					? freed_size(v, &r->facts.v[i])
-					: demand_of_volume(v, r->facts.v[i].id);
+			bytes += freed_size(v, &r->facts.v[i]);
 	state_each (struct point, p, v->state, OBJECT_POINT)
 		if (p->phase >= POINT_FAILED || data_is_deleted(p))
 			bytes += bytes_on(v, p, n->node_id);

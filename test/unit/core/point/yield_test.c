@@ -139,6 +139,22 @@ T(only_as_many_points_go_as_are_needed_although_a_deletion_takes_time)
 	EQ_STR(usable(&x), "1.1 2.1 ");
 }
 
+T(a_deployment_interrupts_a_restore_test_and_waits_for_its_room)
+{
+	owned(server_close) struct server x;
+
+	server_open(&x, 25 * GB);
+	x.s.holds_starts = true;
+	work(&x, "POST /stacks/shop/drill", NULL);
+	EQ(x.used_bytes / GB, 56);
+	EQ(shop_ask(&x.s, DEPLOY, SHOP("2")), 200);
+	x.s.holds_starts = false;
+	run(&x);
+	EQ_STR(usable(&x), "1.1 1.2 ");
+	EQ(x.most_bytes / GB, 56);
+	OK(shop_problem(&x.s, "drill-failed") == NULL);
+}
+
 T(nothing_is_deleted_for_work_that_would_not_fit_anyway)
 {
 	owned(server_close) struct server x;
