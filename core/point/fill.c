@@ -328,6 +328,18 @@ note_backup(struct homes_view *v, struct volume_object *o,
 			   s != NULL && !str_eq(s->good_run, from->backup_run));
 }
 
+/* The user has chosen this data, so the next backup may be smaller than the
+ * last. It is still a problem if it is empty. */
+static void
+forget_usual_size(struct homes_view *v, const struct volume_object *o)
+{
+	const struct backup_series *s = series_of_volume(v->state, o);
+
+	if (s != NULL && s->known.usual_bytes > 1)
+		((struct backup_series *)homes_edit(v, s))->known.usual_bytes =
+			1;
+}
+
 static void
 switch_item(struct homes_view *v, const struct fill *f,
 	    const struct fill_item *item)
@@ -345,6 +357,7 @@ switch_item(struct homes_view *v, const struct fill *f,
 			note_backup(v, o, &item->from);
 		else
 			series_note_return(v, o, item->from.epoch);
+		forget_usual_size(v, o);
 		keep_synced(v, o);
 	}
 	if (f->purpose == FILL_CARRY)

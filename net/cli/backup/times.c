@@ -369,6 +369,10 @@ times_check_any(const struct backup_reader *r, const struct stack_times *t,
 			       "stack %s has no backup; the stacks with "
 			       "backups are: %s",
 			       t->stack, name_list_text(&names, a));
+	if (r->source != NULL)
+		return err_set(e, -ENOENT,
+			       "that target has the state of a cluster, but no "
+			       "backup of a stack's data");
 	return err_set(e, -ENOENT,
 		       "stack %s has no backup, and neither has any other: see "
 		       "\"swarm backup target show\"; for the backups of "

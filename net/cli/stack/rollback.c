@@ -183,6 +183,10 @@ await_return(struct cli *cli, const struct parsed *p,
 				      : "stack rollback --with-data --to",
 			cli_clean(&cli->arena, done.undo),
 			cli_clean(&cli->arena, name));
+	if (done.is_from_backup && !str_empty(done.undo))
+		fputs("If this is the data that you want, back it up: swarm "
+		      "backup create\n",
+		      cli->err);
 	then.entry = done.entry;
 	if (stack_ask_entry(cli, name, done.entry, &made, &e) == 0)
 		then.record = made.head.id;
