@@ -271,6 +271,9 @@ start(struct job_turn *t, const struct buf *order, bool uses_host)
 	};
 	struct backup_job *j = jobs_edit(t);
 
+	/* A user is waiting for these few files. */
+	if (j->options.browses || j->options.fetches)
+		s.container.host->cpu_shares = 0;
 	if (uses_host) {
 		s.container.image = SYSTEM_OWN_IMAGE;
 		system_mount(&s, "/", BACKUP_HOST, t->a)->read_only = true;
