@@ -141,11 +141,6 @@ find_backup(struct place *w, struct err *e)
 	const struct stack_time *at;
 	struct stack_times t;
 
-	if (times_names_point(flag_str(r->p, "at")))
-		return err_set(e, -EINVAL,
-			       "single files are read from backups: to copy a "
-			       "volume out of a restore point, use \"swarm "
-			       "volume clone --point\"");
 	w->backup =
 		arena_printf(&r->cli->arena, "the backup of %s",
 			     times_text(w->series->good_at, &r->cli->arena));
@@ -204,6 +199,14 @@ find_place(struct cli *cli, const struct parsed *p, struct place *ret,
 		return err_set(e, -EINVAL,
 			       "want SERVICE:PATH with an absolute path in the "
 			       "container, such as web:/srv/uploads");
+	if (times_names_point(flag_str(p, "at")))
+		return err_set(
+			e, -EINVAL,
+			"%s is a restore point, but single files are "
+			"read from backups: choose a backup from \"swarm "
+			"backup ls\", or start a copy with \"swarm backup "
+			"restore --at %s --as old\" and use \"swarm cp\"",
+			flag_str(p, "at"), flag_str(p, "at"));
 	r = reader_open(&ret->reader, e) ?: find_mount(ret, e)
 		    ?: find_backup(ret, e);
 	if (r < 0)

@@ -252,8 +252,8 @@ static const struct flag restore_flags[] = {
 	      "unchanged",
 	      NULL),
 	FLAG("at", 0, FLAG_STRING,
-	     "An ID from 'swarm backup ls', or a time or an age such as 24h "
-	     "(default the latest)"),
+	     "An ID from 'swarm backup ls', or a time or an age such as 24h, "
+	     "from before the damage (default the latest)"),
 	DETACH("the stack is restored"),
 	FLAG("dry-run", 0, FLAG_BOOL,
 	     "Only show what a restore of the stack would change and discard"),
@@ -270,7 +270,7 @@ static const struct flag restore_flags[] = {
 
 const struct command backup_restore_commands[] = {
 	{ "backup restore", NULL, "[OPTIONS] [STACK|SERVICE:PATH]",
-	  "Restore an application, or one of its files",
+	  "Restore an application, or a file by its container path",
 	  "swarm backup restore --at 24h web:/srv/uploads/logo.png",
 	  FLAG_ARRAY(restore_flags), 0, 1, 0, cmd_backup_restore },
 	{ 0 },

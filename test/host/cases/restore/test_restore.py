@@ -232,6 +232,7 @@ def test_a_file_is_listed_fetched_and_put_back_with_its_owner_and_mode():
 
         for words, text in ((["shop_web:/d/none"], "does not contain that path"),
                             (["--at", first, "-f", photo], "does not contain that path"),
+                            (["--at", "1.1", photo], "--at 1.1 --as old"),
                             (["shop_web:/etc/hosts"], "has backups of /d"),
                             (["shop_web:/dx"], "has backups of /d"),
                             (["shop_web:d"], "absolute path"),
