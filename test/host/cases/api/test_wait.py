@@ -16,6 +16,7 @@ from rollouts import OwnCluster, other_build, wait_end
 from team import make_key
 
 DIES = -signal.SIGINT  # a shell shows 130
+CANCELS = True
 WORKERS = "--constraint node.role==worker"
 JOB = f"service create -q {WORKERS} --mode replicated-job"
 STACK = b"""
@@ -33,8 +34,9 @@ class Relay(Meanwhile):
     """Stands between a command and its daemon. It holds back the first request
     of the wait, so that a fault strikes during even the shortest one."""
 
-    def __init__(self, to):
+    def __init__(self, to, cancels=False):
         super().__init__()
+        self.cancels = cancels
         self.to, self.path = to, to.dir + "/relay"
         self.host = "unix://" + self.path
         self.listener = socket.create_server(self.path, family=socket.AF_UNIX)
@@ -42,9 +44,11 @@ class Relay(Meanwhile):
         self.holds, self.released = threading.Event(), threading.Event()
 
     def command_waits(self):
-        """A command catches SIGINT only while it waits."""
+        """A command catches SIGINT only while it waits. If Ctrl-C cancels its
+        work, it blocks the signal instead."""
+        field = "SigBlk" if self.cancels else "SigCgt"
         with open(f"/proc/{wait_for('it runs', lambda: self.pid)}/status") as f:
-            caught = int(re.search(r"SigCgt:\s*(\w+)", f.read())[1], 16)
+            caught = int(re.search(field + r":\s*(\w+)", f.read())[1], 16)
         return caught >> (signal.SIGINT - 1) & 1
 
     def carry(self, client, daemon):
@@ -53,7 +57,8 @@ class Relay(Meanwhile):
             piece = source.recv(65536)
             if not piece:
                 return
-            if source is client and self.command_waits():
+            is_poll = piece.startswith(b"GET") or not self.cancels
+            if source is client and is_poll and self.command_waits():
                 self.holds.set()
                 self.released.wait()
             (daemon if source is client else client).sendall(piece)
@@ -97,9 +102,12 @@ def lose_leader(c, relay, *_):
 
 def interrupt(_, relay, command, status):
     command.process.send_signal(signal.SIGINT)
-    if status == 125:  # "swarm run" removes its container
+    if status == 125 or relay.cancels:  # it removes its container, or its job
         relay.released.set()
     command.process.wait(30)
+    if relay.cancels:
+        check("outcome is not known" not in command.text(), command.text())
+        return status
     check_in("was not started" if status == 125 else "outcome is not known",
              command.text())
     return status
@@ -155,6 +163,16 @@ def volumes(c, do):
         backups.settle(c.hosts[0])
 
 
+def restores(c, do):
+    """It follows volumes(), which has set the target."""
+    data.put(c.dir + "/stack.yml", STACK + b'    volumes: ["pages:/d"]\nvolumes: {pages: {}}\n')
+    do(f"stack deploy --detach=false -c {c.dir}/stack.yml site")
+    do("backup create")
+    for line in f"backup restore -o {c.dir}/fetched site_web:/d", "backup restore site":
+        yield line, DIES, CANCELS
+        backups.settle(c.hosts[0])
+
+
 def hosts(c, do):
     m = c.hosts[0]
     yield "cert add wiki.internal", DIES
@@ -182,8 +200,8 @@ def hosts(c, do):
     yield "ca --rotate", DIES
 
 
-def strike(c, fault, line, status):
-    with Relay(c.followers()[0]) as relay, \
+def strike(c, fault, line, status, cancels=False):
+    with Relay(c.followers()[0], cancels) as relay, \
             Background(relay, *line.split()) as command:
         relay.pid = command.process.pid
         wait_for(line, lambda: relay.holds.is_set() or command.has_ended())
@@ -212,18 +230,18 @@ def test_the_usual_commands_meet_each_fault():
 @long
 @real_timeouts
 def test_all_commands_outlast_a_restart():
-    each_command([restart], usual, services, volumes, hosts)
+    each_command([restart], usual, services, volumes, restores, hosts)
 
 
 @long
 @real_timeouts
 def test_all_commands_outlast_the_leader():
-    each_command([lose_leader], usual, services, volumes, hosts)
+    each_command([lose_leader], usual, services, volumes, restores, hosts)
 
 
 @long
 def test_all_commands_are_interrupted():
-    each_command([interrupt], usual, services, volumes, hosts)
+    each_command([interrupt], usual, services, volumes, restores, hosts)
 
 
 def fails(command, why, seconds=30):
