@@ -207,7 +207,9 @@ class Life:
         """A deleted file returns with its contents, owner and mode."""
         service, directory, pattern = self.app.file
         inside = f"swarm compose exec -T {service}"
-        path = self.user.type(f"{inside} find {directory} -type f -path '{pattern}' | head -n 1").strip()
+        # Temporary files of the application may vanish, or be unreadable.
+        path = min(self.user.type(f"{inside} find {directory} -type f -path '{pattern}' 2>/dev/null",
+                                  ok=None).split())
         look = f"{inside} sh -c 'sha256sum $0 && stat -c %a,%u:%g $0' {path}"
         before = self.user.type(look)
         self.user.type("swarm backup create")
