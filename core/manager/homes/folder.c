@@ -21,6 +21,38 @@ folder_project_node(const struct homes_view *v, const struct service *s)
 	return n != NULL && stay_suits(&s->spec.task, n) ? n : NULL;
 }
 
+static bool
+is_elsewhere(struct homes_view *v, const char *path,
+	     const struct node_object *n)
+{
+	const struct volumes all = homes_named(v, path);
+
+	for (uint32_t i = 0; i < all.count; i++)
+		if (!str_empty(all.v[i]->node_id) &&
+		    !str_eq(all.v[i]->node_id, n->head.id))
+			return true;
+	return false;
+}
+
+const struct node_object *
+folder_needed_node(struct homes_view *v, const struct service *s,
+		   const struct sources *sources)
+{
+	const struct node_object *ret = NULL;
+
+	for (uint32_t i = 0; i < sources->count; i++) {
+		const struct source *src = &sources->v[i];
+
+		if (!src->folder || !src->in_project ||
+		    !stay_may_tie(v, s, src, src->text))
+			continue;
+		ret = folder_project_node(v, s);
+		if (ret == NULL || is_elsewhere(v, src->text, ret))
+			return NULL;
+	}
+	return ret;
+}
+
 bool
 folder_may_start_over(const struct homes_view *v, const struct stay *st,
 		      const struct tie *t)

@@ -12,6 +12,11 @@
  * exclude it; or NULL. s may be NULL. */
 const struct node_object *folder_project_node(const struct homes_view *v,
 					      const struct service *s);
+/* Returns that node if one of the sources is a path of the project that only it
+ * can provide; or NULL. The volumes of s have to move there. */
+const struct node_object *folder_needed_node(struct homes_view *v,
+					     const struct service *s,
+					     const struct sources *sources);
 /* Returns why n cannot take the task because of src, or NULL. */
 const char *folder_bar(struct homes_view *v, const struct stay *st,
 		       const struct source *src, const struct node_object *n);

@@ -1,11 +1,13 @@
 /*
  * move.c - takes each move through its phases (core/model/volumes.h), and
- * begins the moves that a drain or a change of constraints asks for.
+ * begins the moves that a drain, a change of constraints or a new path of a
+ * project asks for.
  */
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
 #include "core/manager/homes/cargo.h"
+#include "core/manager/homes/folder.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
@@ -262,6 +264,31 @@ set_phase(struct homes_view *v, const struct volume_move *m,
 	((struct volume_move *)homes_edit(v, m))->phase = phase;
 }
 
+static bool
+is_blocked(struct homes_view *v, const struct service *s)
+{
+	return s->fallback != NULL &&
+	       (update_is_paused(s) ||
+		depends_wait(v->state, s, &v->arena) != NULL);
+}
+
+/* Returns another node whose project files a service of c mounts, or NULL. An
+ * update that is blocked does not move the data of the version that runs. */
+static const struct node_object *
+goal_of(struct homes_view *v, const struct cargo *c)
+{
+	for (uint32_t i = 0; i < c->passengers.count; i++) {
+		const struct service *s = c->passengers.v[i].s;
+		const struct node_object *n = folder_needed_node(
+			v, s, &homes_user(v, s->spec.name)->sources);
+
+		if (n != NULL && n != c->from && !is_blocked(v, s) &&
+		    cargo_suits(c, n) && cargo_fixture(v, c) == NULL)
+			return n;
+	}
+	return NULL;
+}
+
 /* Returns why a move that still copies has lost its purpose, or NULL. */
 static const char *
 why_pointless(struct homes_view *v, const struct volume_move *m,
@@ -274,7 +301,7 @@ why_pointless(struct homes_view *v, const struct volume_move *m,
 	if (m->cause != 0
 		    ? m->cause == (int)switchover_cause(c->from)
 		    : m->asked || c->from->spec.availability == NODE_DRAIN ||
-			      !cargo_suits(c, c->from))
+			      !cargo_suits(c, c->from) || goal_of(v, c) == to)
 		return NULL;
 	return "its tasks can now stay where they are";
 }
@@ -486,8 +513,9 @@ move_is_too_early(const struct homes_view *v, const struct volume_move *m)
 	return m->ended_at <= v->now.wall_ns && v->now.wall_ns < m->retry_at;
 }
 
+/* Without a goal, any node will do. */
 static void
-evacuate(struct mover *w, const struct cargo *c)
+evacuate(struct mover *w, const struct cargo *c, const struct node_object *goal)
 {
 	struct homes_view *v = w->v;
 	const struct volume_move *last =
@@ -501,8 +529,10 @@ evacuate(struct mover *w, const struct cargo *c)
 		judge(w, c, VERDICT_MOVES, NULL);
 		return;
 	}
-	if (why == NULL)
+	if (why == NULL && goal == NULL)
 		to = cargo_target(v, c, failed ? last->to : NULL, &why);
+	else if (why == NULL && (why = cargo_bar(v, c, goal)) == NULL)
+		to = goal;
 	if (to == NULL) {
 		judge(w, c, is_spread(v, c) ? VERDICT_LEAVES : VERDICT_STAYS,
 		      why);
@@ -552,7 +582,7 @@ leave(struct mover *w, const struct cargo *c)
 		      "constraints");
 	else {
 		whole = with_its_group(w->v, c);
-		evacuate(w, &whole);
+		evacuate(w, &whole, NULL);
 	}
 }
 
@@ -661,8 +691,7 @@ is_held_up(struct mover *w, const struct cargo *c)
 		if (s->fallback == NULL || stay_suits(&s->spec.task, c->from) ||
 		    !stay_suits(&s->fallback->spec.task, c->from))
 			continue;
-		if (update_is_paused(s) ||
-		    depends_wait(w->v->state, s, &w->v->arena) != NULL)
+		if (is_blocked(w->v, s))
 			return true;
 	}
 	return false;
@@ -689,6 +718,8 @@ consider(struct mover *w, const struct volume_object *o)
 	else if (n->spec.availability == NODE_DRAIN ||
 		 (!cargo_suits(&c, n) && !is_held_up(w, &c)))
 		leave(w, &c);
+	else if (goal_of(w->v, &c) != NULL && !is_spread(w->v, &c))
+		evacuate(w, &c, goal_of(w->v, &c));
 	else if (back != NULL && back != n)
 		bring_back(w, &c, back);
 	x = homes_verdict(w->m, o->head.id);

@@ -320,6 +320,9 @@ refusal_text(struct placing *w, enum refusal r, const struct sched_node *n)
 static const struct why *
 why_moving(struct placing *w)
 {
+	const struct node_object *needed =
+		folder_needed_node(w->v, w->stay.s, &w->stay.sources);
+
 	for (uint32_t i = 0; i <= w->stay.ties.count; i++) {
 		const struct volume_object *o =
 			i < w->stay.ties.count ? w->stay.ties.v[i].volume
@@ -336,7 +339,8 @@ why_moving(struct placing *w)
 		if ((m != NULL && m->phase != MOVE_COPYING &&
 		     o->epoch != move_item_of(m, o->head.id)->next_epoch) ||
 		    (x != NULL && x->kind == VERDICT_MOVES && n != NULL &&
-		     !stay_suits(w->stay.spec, n)))
+		     (!stay_suits(w->stay.spec, n) ||
+		      (needed != NULL && needed != n))))
 			return why_new(&w->v->arena, REASON_AWAITS_DATA,
 				       "waiting for volume %s to move",
 				       o->name);
