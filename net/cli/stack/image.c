@@ -315,6 +315,33 @@ former_version(const struct stack_files *f, const struct service_spec *s,
 	return ret;
 }
 
+/* Returns the version that any removed service of the stack had, so that a new
+ * service does not run another version than those that return. */
+static struct former_image
+former_of_others(struct cli *cli, const struct stack_files *f,
+		 const struct service_spec *s, struct arena *a)
+{
+	const json_t *all = tree_get(f->image_notes, "FormerImages");
+	struct former_image ret = { 0 };
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		struct container_spec c = { 0 };
+		const struct service_spec other = {
+			.name = tree_str(json_array_get(all, i), "Service"),
+			.labels = s->labels,
+			.task.container = &c
+		};
+		const struct former_image it = former_version(f, &other, a);
+
+		c.image = it.image;
+		if (it.image != NULL && it.since >= ret.since &&
+		    !str_eq(it.image, ret.image) &&
+		    is_of_repository(cli, &other, a))
+			ret = it;
+	}
+	return ret;
+}
+
 /* Returns the digest that the tag had when the daemon's host last pulled it; or
  * NULL, also if that is the digest of the image had. The digest of an upload is
  * for the daemon to choose. */
@@ -364,6 +391,8 @@ present_digest(struct cli *cli, const struct stack_files *f,
 		return NULL;
 	if (old == NULL)
 		had = former_version(f, s, a);
+	if (old == NULL && had.image == NULL)
+		had = former_of_others(cli, f, s, a);
 	pulled = pulled_digest(cli, s, str_or(had.image, ""), &pulled_at, a);
 	if (pulled != NULL && old != NULL)
 		had.since = in_use_since(
