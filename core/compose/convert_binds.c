@@ -524,6 +524,20 @@ runs_with_real_paths(const struct project *p)
 	return false;
 }
 
+/* The label of real paths is gone with the last service that mounted one. */
+static bool
+returns_to_folder(const struct project *p, const struct bind *b)
+{
+	const struct site_folder *f =
+		b->is_data && home_contains(b) ? home_left_for(p, b) : NULL;
+
+	for (uint32_t i = 0; f != NULL && i < p->site.deployed.count; i++)
+		if (home_is_mounted(&p->site.deployed.v[i].spec, f->path, false,
+				    p->c->a))
+			return false;
+	return f != NULL && str_eq(f->node_id, p->site.node_id);
+}
+
 /* "swarm compose" mounts a new project's own paths if it lives on a host of the
  * cluster. The stack keeps that until its file names a level. */
 static bool
@@ -537,6 +551,8 @@ has_real_paths(const struct project *p)
 		return true;
 	for (uint32_t i = 0; i < p->site.deployed.count; i++)
 		is_new &= !uses_project_paths(p, &p->site.deployed.v[i].spec);
+	for (uint32_t i = 0; i < p->binds.count && !is_new; i++)
+		is_new = returns_to_folder(p, &p->binds.v[i]);
 	return is_new && p->site.mounts_real_paths &&
 	       !str_empty(p->site.node_id) && p->binds.count > 0 &&
 	       !paths_have_volume(p);
