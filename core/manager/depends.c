@@ -321,12 +321,13 @@ wait_for(const struct state *state, const struct service *s,
 	    (to == NULL || to->stopped_at != 0 || update_has_failed(to) ||
 	     is_hopeless(state, to, d->condition)))
 		return NULL;
+	/* A start cannot bring back a service that was removed. */
+	if ((to != NULL ? has_no_replicas(to) : last_stop(state, s) != 0) &&
+	    behavior_has(&s->spec.labels, BEHAVIOR_SKIPS_EMPTY_DEPENDENCIES))
+		return NULL;
 	if (to == NULL)
 		return awaits(a, REASON_SERVICE_MISSING, name,
 			      ", which does not exist");
-	if (has_no_replicas(to) &&
-	    behavior_has(&s->spec.labels, BEHAVIOR_SKIPS_EMPTY_DEPENDENCIES))
-		return NULL;
 	if (update_has_failed(to))
 		return awaits(a, REASON_SERVICE_FAILED, name,
 			      ", whose update has failed");
