@@ -357,6 +357,17 @@ awaits_files(const struct subject *x)
 	return false;
 }
 
+/* A migration is not ready while it runs, even if the services that wait for it
+ * are unchanged. */
+static bool
+has_to_complete(const struct trial *t, const struct subject *x)
+{
+	return t->e->kind == ENTRY_DEPLOY && !x->view.is_job &&
+	       !x->view.is_stopped &&
+	       restart_condition_of(&x->s->spec.task) != RESTART_ANY &&
+	       depends_is_awaited(t->env->state, x->s, t->a);
+}
+
 static enum condition
 condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 {
@@ -375,6 +386,8 @@ condition_of(struct trial *t, struct subject *x, bool others_roll_out)
 			x->crash != NULL && !x->view.is_job ? MONITOR_NS : 0;
 	}
 	patience_with_exits(t, x);
+	if (has_to_complete(t, x))
+		x->view.running = x->view.outcome.completed;
 	state = judge_progress(t, x, &c->progress);
 	if (x->is_out_of_patience) {
 		x->why = x->slow.text;

@@ -8,10 +8,8 @@
 #include "core/model/secret_data.h"
 #include "core/model/status.h"
 
-/* Returns whether the service ran to completion, and nothing will restart
- * it. */
-static bool
-has_completed(const struct state *state, const struct service *s)
+bool
+stack_has_completed(const struct state *state, const struct service *s)
 {
 	const struct task_span all = state_tasks_of_service(state, s->head.id);
 	const struct task *newest = NULL;
@@ -84,7 +82,7 @@ start_completed(struct stack_work *w, const struct service *const *from)
 		struct stack_service *x = &w->want->services.v[i];
 
 		if (from[i] != NULL && !is_replaced(w, x, from[i]) &&
-		    has_completed(w->c->env->state, from[i]))
+		    stack_has_completed(w->c->env->state, from[i]))
 			force(w, x, from[i]);
 	}
 }

@@ -139,6 +139,8 @@ void stack_keep_stopped(struct stack_work *w);
 /* recreate.c: decides which existing services get new tasks although their spec
  * is unchanged. from has the current services, in the order of the request. */
 void stack_recreate(struct stack_work *w, const struct service *const *from);
+/* Returns whether s ran to completion, and nothing will restart it. */
+bool stack_has_completed(const struct state *state, const struct service *s);
 
 /* bundles.c: the project files of a service. Returns the difference between two
  * contents of the secret with this name. */

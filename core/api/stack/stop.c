@@ -1,6 +1,6 @@
 /*
  * stop.c - stops, starts and restarts services of a stack. None of these
- * changes a spec, so the stack's history gets no entry.
+ * makes a revision of the stack.
  */
 #include <string.h>
 
@@ -9,6 +9,10 @@
 #include "core/codec/strings.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
+#include "core/manager/job.h"
+#include "core/manager/spec_change.h"
+#include "core/manager/update/revision.h"
+#include "core/model/schedule.h"
 
 #define TIMEOUT_MAX_S (30 * 86400)
 
@@ -197,6 +201,39 @@ control_stack_stop(struct control *c)
 
 /* ---- start and restart --------------------------------------------------- */
 
+/* A dependency that the request does not name is only started if it is stopped:
+ * a start must not repeat a migration. */
+static bool
+is_to_run_again(struct control *c, const struct service *s)
+{
+	const struct strings *names = &c->r->params.services;
+	const struct state *state = c->env->state;
+	bool is_named = names->count == 0;
+
+	if (!c->r->params.all || schedule_of(&s->spec, NULL))
+		return false;
+	for (uint32_t i = 0; i < names->count; i++)
+		is_named |= stack_service_named(c, names->v[i]) == s;
+	return is_named &&
+	       (stack_has_completed(state, s) ||
+		(s->job != NULL && job_run_of(state, s) == JOB_GIVEN_UP));
+}
+
+/* Its dependents wait for the new run, as in a deployment. */
+static struct service *
+run_again(struct control *c, const struct service *s)
+{
+	struct revision next = revision_pinned(c->env->state, s);
+	struct service *to;
+
+	next.spec.task.force_update++;
+	to = spec_change_next(c->env->state, s, &next);
+	to->ignored_depends =
+		strings_copy(&s->ignored_depends, object_arena(to));
+	to->stopped_at = 0;
+	return to;
+}
+
 /* Failed tasks are tried again, as by a deployment. A failed restart is
  * cancelled, so that its failure is not attributed to this start. */
 static struct service *
@@ -205,6 +242,8 @@ start(struct control *c, const struct service *s)
 	const bool ends_restart = s->moving.count > 0 && update_is_paused(s);
 	struct service *to;
 
+	if (is_to_run_again(c, s))
+		return run_again(c, s);
 	if (s->stopped_at == 0 && !ends_restart &&
 	    control_count_failing(c->env->state, s) == 0)
 		return NULL;

@@ -16,6 +16,19 @@ open_for_change(struct verb *v, struct cli *cli, const struct parsed *p)
 	return r;
 }
 
+static bool
+has_replicas(const struct verb *v)
+{
+	for (uint32_t i = 0; i < v->present.count; i++) {
+		const struct service_spec *s = verb_spec(v, v->present.v[i]);
+
+		if (s->mode.replicated == NULL ||
+		    s->mode.replicated->replicas.v > 0)
+			return true;
+	}
+	return false;
+}
+
 static int
 cmd_start(struct cli *cli, const struct parsed *p)
 {
@@ -25,10 +38,11 @@ cmd_start(struct cli *cli, const struct parsed *p)
 	if (open_for_change(&v, cli, p) < 0)
 		return verb_fail(&v);
 	names = verb_targets(&v);
-	if (v.present.count == 0)
+	if (v.present.count == 0 ||
+	    (verb_without(&v, &v.named, &names).count > 0 && !has_replicas(&v)))
 		return cli_fail(cli, "there is no container to start: run "
 				     "\"swarm compose up -d\"");
-	/* As in Compose, this is an error only for a whole project. */
+	/* As in Compose, this is no error while the project has containers. */
 	for (uint32_t i = 0; i < v.named.count; i++)
 		if (!strings_has(&names, v.named.v[i]))
 			fprintf(cli->err,
@@ -41,6 +55,7 @@ cmd_start(struct cli *cli, const struct parsed *p)
 			strings_add(&stopped, &cli->arena, v.present.v[i]);
 	if (renew_files(&v, &stopped, &replaced) != CLI_OK)
 		return CLI_FAILED;
+	v.options.reruns = v.named.count > 0;
 	return verb_control(&v, VERB_START, &names)
 		       ?: replicas_check_unpaused(&v, &names);
 }
@@ -68,11 +83,11 @@ is_job(const struct verb *v, const char *name)
 	       (s->mode.replicated_job != NULL || s->mode.global_job != NULL);
 }
 
-/* A job runs again only if it is named. */
+/* A job, or a service that has completed, runs again only if it is named. */
 static int
 restart(struct verb *v, const struct strings *names)
 {
-	struct strings others = { 0 };
+	struct strings others = { 0 }, named;
 	int rc = CLI_OK;
 
 	for (uint32_t i = 0; rc == CLI_OK && i < names->count; i++) {
@@ -89,6 +104,11 @@ restart(struct verb *v, const struct strings *names)
 			    verb_whole_name(v, one.v[0]));
 		rc = q->command->run(v->cli, q);
 	}
+	named = verb_among(v, &others, &v->named);
+	others = verb_without(v, &others, &named);
+	v->options.reruns = true;
+	rc = rc ?: verb_control(v, VERB_RESTART, &named);
+	v->options.reruns = false;
 	return rc ?: verb_control(v, VERB_RESTART, &others);
 }
 

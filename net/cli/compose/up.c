@@ -413,6 +413,7 @@ deploy_missing(struct up *u)
 	int rc;
 
 	up_select(u);
+	v->options.reruns = true;
 	rc = renew_in_place(v, &old) ?: rescale(u, &old);
 	if (rc == CLI_OK && str_eq(v->options.start, "true"))
 		rc = verb_control(v, VERB_START, &old);

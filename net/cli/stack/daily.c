@@ -326,7 +326,8 @@ stack_control(struct cli *cli, const struct stack_options *o,
 
 	path = cli_path(cli, path,
 			&(struct params){ .services = *services,
-					  .timeout_s = o->stop_timeout });
+					  .timeout_s = o->stop_timeout,
+					  .all = o->reruns });
 	if (cli_ask(cli, "POST", path, NULL, &body, &e) < 0 ||
 	    stack_read_answer(cli, &body, &answer, &e) < 0)
 		return cli_fail_err(cli, &e);

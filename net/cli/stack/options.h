@@ -54,6 +54,7 @@ struct stack_options {
 	/* ---- The change. ---- */
 
 	bool dry_run, prunes;
+	bool reruns; /* a start or restart includes completed services */
 	struct strings only; /* services; empty: all */
 	const char *message;
 	int snapshot;		 /* enum tristate */

@@ -9,6 +9,7 @@
 
 #include "core/base/sorted.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
 #include "core/model/reason/old.h"
 #include "core/model/status.h"
 #include "core/progress/progress_view.h"
@@ -37,6 +38,7 @@ struct member {
 	const char *next; /* the times of a job with a schedule; else NULL */
 	bool changed;	  /* by this deployment */
 	bool is_stopped;
+	bool has_to_complete; /* another service waits for that */
 	bool undone; /* an earlier update was rolled back: no failure */
 	struct progress_clock clock;
 	enum progress_state state;
@@ -216,6 +218,26 @@ sentence(const struct service *s, const struct task_list *tasks,
 			    s->spec.name);
 }
 
+static bool
+is_awaited(const struct stack_watch *w, const struct member *m,
+	   const struct service_list *all, struct arena *a)
+{
+	const char *stack = arena_printf(a, "%s_", w->name);
+	const char *need = arena_printf(
+		a, ",%s:service_completed_successfully",
+		m->name + (str_starts(m->name, stack) ? strlen(stack) : 0));
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *needs =
+			kvs_get(&all->v[i].spec.labels, STACK_DEPENDS_LABEL);
+
+		if (strstr(arena_printf(a, ",%s", str_or(needs, "")), need) !=
+		    NULL)
+			return true;
+	}
+	return false;
+}
+
 /* Returns why the service will not converge, or NULL. */
 static const char *
 judge(struct stack_watch *w, struct member *m, const struct service *s,
@@ -228,6 +250,9 @@ judge(struct stack_watch *w, struct member *m, const struct service *s,
 	if (s == NULL)
 		return "the service was removed";
 	progress_look(s, tasks, a, &v);
+	if (m->has_to_complete && !v.is_job && !v.is_stopped &&
+	    restart_condition_of(&s->spec.task) != RESTART_ANY)
+		v.running = v.outcome.completed;
 	m->is_stopped = v.is_stopped;
 	if (v.is_stopped && w->is_start)
 		return "the service was stopped again";
@@ -527,9 +552,11 @@ poll_stack(struct wait *wait, struct err *e)
 	for (uint32_t i = 0; i < w->count; i++) {
 		struct member *m = &w->v[i];
 		struct task_list tasks = tasks_of(&all, m->id);
-		const char *why =
-			judge(w, m, find_service(&services, m->id), &tasks, a);
+		const char *why;
 
+		m->has_to_complete = (w->is_start || w->deployed != NULL) &&
+				     is_awaited(w, m, &services, a);
+		why = judge(w, m, find_service(&services, m->id), &tasks, a);
 		why = why ?: judge_need(w, m, &services, &all, a);
 		if (why != NULL &&
 		    (failed == NULL || cause_of(w, failed) == m)) {
