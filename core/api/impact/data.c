@@ -210,12 +210,24 @@ keeps_target(const struct use *u, const struct source *same)
 	return str_eq(same->target, u->src->target);
 }
 
+/* Only the failed version has had the mount, and its data stays in place. */
+static bool
+undoes_failure(const struct assessment *w)
+{
+	const struct stack_entry *e = w->c->env->record;
+
+	return w->c->r->op == OP_STACK_ROLLBACK && e != NULL &&
+	       e->failure != NULL;
+}
+
 /* The report that a volume is empty may be a minute old. */
 static enum impact_verdict
 verdict_of_drop(struct assessment *w, const struct use *u, bool is_elsewhere)
 {
 	const struct volume_fact *f = homes_fact(&w->v, u->o);
 
+	if (undoes_failure(w))
+		return IMPACT_REPORTED;
 	if (is_dropped_on_purpose(w, u))
 		return verdict_if_meant(w);
 	return !is_elsewhere && f != NULL && f->empty
