@@ -17,7 +17,7 @@ static const struct {
 	[SERVICE_UNHEALTHY] = { "degraded", "unhealthy" },
 	[SERVICE_HEALTHY] = { "running", "healthy" },
 	[SERVICE_UNCHECKED] = { "running", "running without a health check" },
-	[SERVICE_JOB] = { "idle", "jobs" },
+	[SERVICE_JOB] = { "idle", "deployed as a job" },
 	[SERVICE_FINISHED] = { "finished", "finished" },
 	[SERVICE_STOPPED] = { "stopped", "stopped" },
 };

@@ -5,6 +5,8 @@
 
 #include "core/base/mem.h"
 #include "core/base/str.h"
+#include "core/model/naming.h"
+#include "core/model/schedule.h"
 #include "core/model/objects.h"
 #include "core/model/port.h"
 #include "net/cli/format.h"
@@ -145,9 +147,29 @@ add_service(void *ctx, const json_t *service)
 	cell[5] = ports_cell(a, service);
 }
 
-int
-services_print(struct cli *cli, const struct parsed *p,
-	       const struct strings *rows)
+/* Docker's "0/1 (1/1 completed)" looks like a missing replica. */
+static void
+add_for_status(void *ctx, const json_t *service)
+{
+	struct table *t = ctx;
+	const char **cell;
+
+	add_service(t, service);
+	cell = t->rows[t->count - 1];
+	if (!mode_is_job(tree_mode(service)) ||
+	    tree_get(service, "StoppedAt") != NULL ||
+	    tree_i64(service, "ServiceStatus.RunningTasks") > 0)
+		return;
+	if (json_object_get(tree_get(service, "Spec.Labels"), LABEL_SCHEDULE))
+		cell[3] = "scheduled";
+	else if (tree_job_is_done(service))
+		cell[3] = "completed";
+}
+
+static int
+print_services(struct cli *cli, const struct parsed *p,
+	       const struct strings *rows,
+	       void (*add)(void *ctx, const json_t *service))
 {
 	const char *filters = NULL;
 	struct err e = { 0 };
@@ -163,7 +185,7 @@ services_print(struct cli *cli, const struct parsed *p,
 						   .summary = true,
 						   .filters = filters,
 					   }),
-				  add_service, &t, &e);
+				  add, &t, &e);
 	if (rc != 0) {
 		rc = cli_fail_err(cli, &e);
 	} else if (t.count == 0 && str_eq(p->command->path, "stack services")) {
@@ -176,6 +198,20 @@ services_print(struct cli *cli, const struct parsed *p,
 	}
 	table_fini(&t);
 	return rc;
+}
+
+int
+services_print(struct cli *cli, const struct parsed *p,
+	       const struct strings *rows)
+{
+	return print_services(cli, p, rows, add_service);
+}
+
+int
+services_print_status(struct cli *cli, const struct parsed *p,
+		      const struct strings *rows)
+{
+	return print_services(cli, p, rows, add_for_status);
 }
 
 static int

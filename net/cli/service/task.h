@@ -37,6 +37,9 @@ int tasks_print(struct cli *cli, const struct parsed *p, const char *filters,
  * format and quiet. */
 int services_print(struct cli *cli, const struct parsed *p,
 		   const struct strings *rows);
+/* The same for "swarm status": a job that rests has a word for its replicas. */
+int services_print_status(struct cli *cli, const struct parsed *p,
+			  const struct strings *rows);
 
 /* Returns the --filter rows with key=value appended for each of values. */
 const struct strings *filters_with(struct cli *cli, const struct strings *rows,

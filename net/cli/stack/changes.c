@@ -31,6 +31,15 @@ names_text(const struct stack_change *c, struct arena *a)
 		       : ret;
 }
 
+static bool
+is_forced(const struct stack_change *c)
+{
+	for (uint32_t i = 0; i < c->fields.count; i++)
+		if (str_eq(c->fields.v[i].path, FIELD_FORCE))
+			return true;
+	return false;
+}
+
 /* Returns for example "2 tasks are replaced: shop_web.1, shop_web.2". */
 static const char *
 tasks_text(const struct stack_change *c, struct arena *a)
@@ -43,6 +52,8 @@ tasks_text(const struct stack_change *c, struct arena *a)
 					     "last run failed";
 	if (c->is_refreshed)
 		return "its tasks get the files, and are not restarted";
+	if (c->tasks == 0 && is_forced(c))
+		return "it is started again";
 	if (c->tasks == 0)
 		return arena_printf(a, "no task is %s", what);
 	return arena_printf(a, "%llu task%s %s%s", (unsigned long long)c->tasks,
@@ -86,7 +97,8 @@ put_fields(struct cli *cli, const struct stack_change *c)
 		const bool is_hidden =
 			wording_is_private(raw) && !cli->shows_values;
 
-		if (f.path != NULL && !str_eq(raw->path, FIELD_FILES))
+		if (f.path != NULL && !str_eq(raw->path, FIELD_FILES) &&
+		    !str_eq(raw->path, FIELD_FORCE))
 			cli_put(cli->out,
 				arena_printf(a, "%s: %s: %s\n", c->name, f.path,
 					     is_hidden ? hidden_text(&f)

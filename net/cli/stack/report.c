@@ -9,7 +9,6 @@
 #include "core/codec/strings.h"
 #include "core/compose/wording.h"
 
-#define FIELD_FORCE "TaskTemplate.ForceUpdate"
 #define PROJECT_LABELS "Labels[swarm.project."
 #define KEYS_MAX 4 /* in the line of a service */
 

@@ -115,6 +115,8 @@ int stack_take_down(struct cli *cli, const char *name);
 
 /* ---- changes.c ---- */
 
+#define FIELD_FORCE "TaskTemplate.ForceUpdate"
+
 bool stack_is_changed(const struct stack_answer *answer);
 void stack_put_difference(struct cli *cli, const struct stack_change *c);
 /* Prints the change, in the words of Docker's client. */

@@ -7,6 +7,7 @@
 #include "core/base/str.h"
 #include "net/cli/cluster/problems.h"
 #include "net/cli/format.h"
+#include "net/cli/service/task.h"
 #include "net/cli/stack/project.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -110,18 +111,19 @@ put_details(struct cli *cli, const json_t *x)
 
 /* ---- the command --------------------------------------------------------- */
 
-/* Runs another command with its defaults, for a stack or for NULL. */
+/* Scripts rely on the columns of "stack services". */
 static int
-run_plain(struct cli *cli, const struct parsed *p, const char *path,
-	  const char *stack)
+put_services(struct cli *cli, const struct parsed *p, const char *stack)
 {
-	const struct command *c = command_find(path);
+	const struct command *c = command_find("stack services");
 
-	return c->run(cli,
-		      &(struct parsed){ c, p->global,
-					arena_array(&cli->arena, c->flag_count,
-						    sizeof(*p->flags)),
-					.args = { &stack, stack != NULL } });
+	return services_print_status(
+		cli,
+		&(struct parsed){ c, p->global,
+				  arena_array(&cli->arena, c->flag_count,
+					      sizeof(*p->flags)),
+				  .args = { &stack, 1 } },
+		stack_filters(cli, &(struct strings){ 0 }, stack));
 }
 
 /* Each response is NULL if it does not apply. */
@@ -189,7 +191,7 @@ put_text(struct cli *cli, const struct parsed *p, const struct status *s)
 	int rc;
 
 	problems_print_incidents(cli, s->problems);
-	rc = s->stack != NULL ? run_plain(cli, p, "stack services", s->stack)
+	rc = s->stack != NULL ? put_services(cli, p, s->stack)
 			      : put_applications(cli, s->applications, "");
 	if (rc != CLI_OK)
 		return rc;
