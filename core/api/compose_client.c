@@ -56,6 +56,6 @@ compose_client_check(const struct state *s, const struct kvs *labels,
 		e, -EEXIST,
 		"%s is a service of the stack %s, and Compose would start "
 		"it a second time: use \"docker compose run --no-deps\" "
-		"for a command, and \"swarm stack deploy\" for a change",
+		"for a command, and \"swarm compose up -d\" for a change",
 		name, stack);
 }

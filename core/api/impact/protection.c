@@ -40,7 +40,7 @@ impact_on_protection(struct assessment *w, const void *before,
 			   "stack %s is protected, but this client does not "
 			   "support " PROTECT_KEY
 			   ", and would move the stack's bind mounts out of "
-			   "their volumes: use \"swarm stack deploy\"",
+			   "their volumes: use \"swarm compose up -d\"",
 			   service_stack(from));
 }
 

@@ -167,8 +167,8 @@ stack_image(struct stack_work *w, struct stack_service *x,
 	image = arena_strndup(w->c->a, image, strcspn(image, "@"));
 	stack_problem(
 		w, OBJECT_SERVICE, x->spec.name, 404,
-		"no node has the image %.200s: build it with \"swarm stack "
-		"deploy --build\", or load it with \"docker save %.200s | "
+		"no node has the image %.200s: build it with \"swarm compose "
+		"build\", or load it with \"docker save %.200s | "
 		"swarm image load\"",
 		image, image);
 	return false;

@@ -76,7 +76,7 @@ compose_check_keeps_routes(const struct stack *s,
 			e, -EINVAL,
 			"%s would lose its route for %s, because the file only "
 			"has labels for another proxy: to convert the labels "
-			"from now on, run \"swarm stack deploy "
+			"from now on, run \"swarm compose up -d "
 			"--routes-from-labels\" once; to remove the route, "
 			"give "
 			"the service \"x-routes: []\"",

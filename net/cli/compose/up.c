@@ -197,6 +197,7 @@ up_begin(struct up *u, struct cli *cli, const struct parsed *p,
 		stack_options_read_docker(&v->options, p);
 	if (flag_exists(p, "data-from", FLAG_STRING))
 		stack_options_read_preview(&v->options, p);
+	v->options.routes_from_labels = is_set(u, "routes-from-labels");
 	v->options.never_builds = is_set(u, "no-build");
 	v->options.builds_quietly =
 		is_set(u, "quiet-build") || is_set(u, "quiet");
@@ -544,6 +545,7 @@ static const struct flag up_flags[] = {
 	QUIET_BUILD,
 	FLAG("renew-anon-volumes", 'V', FLAG_BOOL,
 	     "Delete the anonymous volumes, and start with new ones"),
+	ROUTES_FROM_LABELS,
 	SHOW_VALUES,
 	STOP_SECONDS,
 	FLAG("timestamps", 0, FLAG_BOOL, "Prefix each line with its time"),

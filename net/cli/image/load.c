@@ -271,13 +271,14 @@ check_still(const char *path, struct arena *a, struct err *e)
 	const struct foreign_processes all = foreign_find(a);
 	const char *writer = foreign_writer(&all, path, FOREIGN_MAY_WRITE, a);
 
-	return writer == NULL ? 0
-			      : err_set(e, -EBUSY,
-					"%s can write to %s, so the copy may "
-					"be inconsistent: stop it, or migrate "
-					"its project with \"swarm stack deploy "
-					"--from-docker\"",
-					writer, path);
+	return writer == NULL
+		       ? 0
+		       : err_set(e, -EBUSY,
+				 "%s can write to %s, so the copy may "
+				 "be inconsistent: stop it, or migrate "
+				 "its project with \"swarm compose up -d "
+				 "--from-docker\"",
+				 writer, path);
 }
 
 static int

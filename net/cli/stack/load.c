@@ -741,7 +741,8 @@ check_no_others(const struct stack_files *f, struct err *e)
 				e, -EEXIST,
 				"%s would also be removed, although it is not "
 				"in this compose file: confirm with \"swarm "
-				"down -p %s\", or remove individual services "
+				"compose -p %s down --remove-orphans\", or "
+				"remove individual services "
 				"with \"swarm service rm\"",
 				name, own->name);
 	}

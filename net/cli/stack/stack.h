@@ -65,6 +65,8 @@ int stack_take_down(struct cli *cli, const char *name);
 	FLAG("profile", 0, FLAG_LIST, \
 	     "Include the services of this profile (default " \
 	     "$COMPOSE_PROFILES)"), \
+	ROUTES_FROM_LABELS
+#define ROUTES_FROM_LABELS \
 	FLAG("routes-from-labels", 0, FLAG_BOOL, \
 	     "Create routes from Traefik or Caddy labels, and from x-ports")
 #define PRUNE_FLAG(name) \
