@@ -16,6 +16,7 @@
 #include "core/base/mem.h"
 #include "core/base/str.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/upgrade.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
@@ -620,6 +621,36 @@ needs_state(const struct op_row *row)
 	return row->by == OP_BY_LEADER || row->forward == OP_FORWARD_ATTACH;
 }
 
+/* Other replies return what users have stored, which must stay as it is. */
+static bool
+has_messages(const struct control *c)
+{
+	static const enum op reports[] = {
+		OP_APPLICATION_LIST, OP_BACKUP_JOB_LIST, OP_DATA_LIST,
+		OP_DATA_WARNINGS,    OP_DRILL_LIST,	 OP_FILL_INSPECT,
+		OP_MOVE_INSPECT,     OP_NODE_DRAIN,	 OP_POINT_LIST,
+		OP_PROMISE_LIST,     OP_SERVICE_TIES,	 OP_STACK_HISTORY,
+		OP_STACK_PROGRESS,   OP_STACK_RISKS,
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(reports); i++)
+		if (c->r->op == reports[i])
+			return !c->r->params.variables;
+	return c->ret->status >= 400 || op_has_receipt(c->r->op);
+}
+
+static void
+use_aliases(struct control *c)
+{
+	const char *body = buf_cstr(&c->ret->body);
+	const char *shown = alias_text(c->env->state, body, c->a);
+
+	if (shown == body)
+		return;
+	buf_clear(&c->ret->body);
+	buf_puts(&c->ret->body, shown);
+}
+
 void
 control_request(const struct control_env *env, const struct request *r,
 		struct control_reply *ret)
@@ -647,5 +678,7 @@ control_request(const struct control_env *env, const struct request *r,
 		check(!r->params.dry_run);
 		control_amend(&c, NULL);
 	}
+	if (env->state != NULL && ret->body.len > 0 && has_messages(&c))
+		use_aliases(&c);
 	arena_fini(&a);
 }

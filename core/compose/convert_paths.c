@@ -283,8 +283,8 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	whole.m = b->m;
 	if (f == NULL && !is_carried && !t->runs_as_volume)
 		convert_notice(c, &whole.place,
-			       "%s is stored in the cluster, as volume %s",
-			       whole.shown, name);
+			       "%s is stored in the cluster, as a volume",
+			       whole.shown);
 	if (p->site.look(p->site.ctx, whole.path) < SIGHT_FILLED &&
 	    !seeds_carry_mode(p, &seeding))
 		return 0;
@@ -299,8 +299,8 @@ use_volume(struct project *p, const struct tree *t, const struct bind *b)
 	if (!t->runs_as_folder)
 		convert_notice(c, &whole.place,
 			       "%s is not copied, because %s; the service uses "
-			       "volume %s as it is",
-			       whole.shown, why.msg, name);
+			       "its volume as it is",
+			       whole.shown, why.msg);
 	return 0;
 }
 

@@ -591,8 +591,8 @@ check_not_original(struct seed_work *w, struct err *why)
 	if (w->asks == ASKS_FAILED ||
 	    seeds_compare(w->p, w->s, &names, &got, &w->failure) < 0)
 		return err_set(why, -EIO,
-			       "it cannot be compared with volume %s (%s)",
-			       w->s->source, w->failure.msg);
+			       "it cannot be compared with its volume (%s)",
+			       w->failure.msg);
 	return got.conflict == NULL
 		       ? 0
 		       : err_set(why, -EEXIST,

@@ -4,6 +4,7 @@
 #include "core/base/str.h"
 #include "core/base/time_text.h"
 #include "core/manager/controllers_impl.h"
+#include "core/manager/homes/alias.h"
 #include "core/model/naming.h"
 #include "core/model/reason/reason.h"
 #include "core/model/settings.h"
@@ -198,9 +199,9 @@ away_text(const struct state *state, const struct hold *h,
 	const struct volume_object unknown = { .name = h->name,
 					       .hostname = node_name(n) };
 
-	return homes_away_text(
-		o != NULL && str_eq(o->node_id, n->head.id) ? o : &unknown, n,
-		a);
+	if (o == NULL || !str_eq(o->node_id, n->head.id))
+		o = &unknown;
+	return alias_text(state, homes_away_text(o, n, a), a);
 }
 
 static const char *

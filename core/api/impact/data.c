@@ -3,6 +3,7 @@
 #include "core/api/impact/impact_impl.h"
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
@@ -133,7 +134,8 @@ how_to_bring(struct assessment *w, const struct use *u,
 				       stack, service)
 			: arena_printf(w->a, "swarm service scale %s=0",
 				       service),
-		shell_word_show(w->a, u->o->name), name);
+		shell_word_show(w->a, u->o->name),
+		alias_of_directory(stack, name, w->a));
 }
 
 /* A file can lose a mount by mistake. A user's command or label names it. */
@@ -437,7 +439,10 @@ impact_of_return(struct assessment *w, const void *before, const void *after)
 				s->spec.name, stay_word(u.o->name, w->a),
 				u.o->hostname,
 				*u.o->name != '/'
-					? " by that name, as an external volume"
+					? arena_printf(w->a,
+						       " as the external "
+						       "volume \"%s\"",
+						       u.o->name)
 					: "");
 	}
 }

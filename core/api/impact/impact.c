@@ -9,6 +9,7 @@
 #include "core/codec/json_pick.h"
 #include "core/api/rights/rights.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/remains.h"
 #include "core/model/stack/behavior.h"
 
@@ -151,12 +152,13 @@ impact_add(struct assessment *w, enum impact_verdict verdict,
 	   const char *object, const char *fmt, ...)
 {
 	const char *kind = enum_name(&impact_kind_names, (int)w->kind);
+	const char *name = arena_printf(w->a, "%s:%s", kind, object);
 	struct impact x = { (int)w->kind, (int)verdict,
-			    .name = arena_printf(w->a, "%s:%s", kind, object) };
+			    .name = alias_text(w->v.state, name, w->a) };
 	va_list ap;
 
 	va_start(ap, fmt);
-	x.text = arena_vprintf(w->a, fmt, ap);
+	x.text = alias_text(w->v.state, arena_vprintf(w->a, fmt, ap), w->a);
 	va_end(ap);
 	if (w->is_hint)
 		x.verdict = IMPACT_REPORTED;
@@ -165,7 +167,7 @@ impact_add(struct assessment *w, enum impact_verdict verdict,
 		x.verdict = IMPACT_FORBIDDEN;
 	else if ((verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED) &&
 		 ((is_accepted(w, kind) && !w->needs_name) ||
-		  is_accepted(w, x.name)))
+		  is_accepted(w, x.name) || is_accepted(w, name)))
 		x.verdict = IMPACT_ACCEPTED;
 	else if (verdict == IMPACT_WAITS || verdict == IMPACT_REFUSED)
 		x.verdict = (int)verdict_for_client(w, verdict, object);

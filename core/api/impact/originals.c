@@ -61,7 +61,8 @@ judge_path(struct assessment *w, const struct service *s, const char *path)
 		if (volume != NULL && !str_eq(stack, service_stack(s)))
 			impact_add(w, IMPACT_REPORTED, s->spec.name,
 				   "%s will not find the data of stack %s in "
-				   "%s: mount the external volume %s instead",
+				   "%s: mount the external volume \"%s\" "
+				   "instead",
 				   s->spec.name, stack, path, volume);
 	}
 }

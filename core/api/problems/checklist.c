@@ -8,6 +8,7 @@
 #include "core/base/str.h"
 #include "core/codec/strings.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/model/drill.h"
 #include "core/model/floating.h"
@@ -86,6 +87,8 @@ checklist_find(const struct control_env *env, struct problems problems,
 			continue;
 		check(!str_empty(l.text));
 		check(!str_empty(l.remedy));
+		l.text = alias_text(env->state, l.text, a);
+		l.remedy = alias_text(env->state, l.remedy, a);
 		*array_push(&ret, a) = l;
 	}
 	homes_view_end(&homes, NULL);

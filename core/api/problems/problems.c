@@ -12,6 +12,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/manager/feature.h"
+#include "core/manager/homes/alias.h"
 #include "core/model/drill.h"
 #include "core/model/naming.h"
 #include "core/api/rights/rights.h"
@@ -25,7 +26,8 @@ TYPE(problem, "Problem",
 	STRING(kind, "Kind", 2, 0),
 	STRING(type, "Type", 3, 0),
 	STRING(id, "ID", 4, 0),
-	STRING(name, "Name", 5, 0),
+	STRING(real_name, "Name", 5, 0),
+	STRING(name, "ShownName", 17, 0),
 	TIME(since, "Since", 6, OMIT),
 	STRING(cause, "Cause", 7, 0),
 	STRING(remedy, "Remedy", 8, 0),
@@ -199,9 +201,10 @@ add(const struct search *s, const struct finder *f, const struct object *o,
 	p->kind = f->kind;
 	p->type = object_type_name(o->type);
 	p->id = o->id;
-	p->name = o->type == OBJECT_CLUSTER
-			  ? "cluster"
-			  : str_or(object_name(o, s->a), o->id);
+	p->real_name = o->type == OBJECT_CLUSTER
+			       ? "cluster"
+			       : str_or(object_name(o, s->a), o->id);
+	p->name = alias_text(s->env->state, p->real_name, s->a);
 	if (p->is_event)
 		p->remedy =
 			arena_printf(s->a,
@@ -254,6 +257,15 @@ find_kind(const struct search *s, const struct finder *f, struct buf *list)
 		      sizeof(struct problem), by_name);
 }
 
+static void
+use_aliases(const struct search *s, struct problem *p)
+{
+	const char **texts[] = { &p->cause, &p->remedy, &p->effect, &p->next };
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		*texts[i] = alias_text(s->env->state, *texts[i], s->a);
+}
+
 struct problems
 problems_find(const struct control_env *env, struct arena *a)
 {
@@ -272,6 +284,8 @@ problems_find(const struct control_env *env, struct arena *a)
 		ret = (struct problems){ arena_dup(a, list.p, list.len),
 					 list.len / sizeof(struct problem) };
 	problems_trace(&s, ret);
+	for (size_t i = 0; i < ret.count; i++)
+		use_aliases(&s, &ret.v[i]);
 	homes_view_end(&homes, NULL);
 	return ret;
 }
@@ -332,7 +346,8 @@ matches(const struct filters *f, const struct problem *p)
 	return filters_match(f, "kind", p->kind) &&
 	       filters_match(f, "type", p->type) &&
 	       control_filter_prefix(f, "id", p->id) &&
-	       control_filter_prefix(f, "name", p->name);
+	       (control_filter_prefix(f, "name", p->name) ||
+		control_filter_prefix(f, "name", p->real_name));
 }
 
 /* A misspelt filter would say for ever that all is well. */
@@ -400,7 +415,8 @@ is_named(const struct state *state, struct problems all,
 {
 	for (const struct problem *x = all.v; x < all.v + all.count; x++)
 		if ((x == p || str_eq(x->key, p->cause_key)) &&
-		    (str_eq(x->name, name) || str_eq(x->key, name)))
+		    (str_eq(x->name, name) || str_eq(x->real_name, name) ||
+		     str_eq(x->key, name)))
 			return true;
 	return !str_empty(name) &&
 	       (str_eq(p->lost_on, name) ||

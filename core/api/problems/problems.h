@@ -23,6 +23,8 @@ struct problem {
 	const char *kind; /* "host-down" */
 	/* The object that has the problem: "node", its ID, and its name. */
 	const char *type, *id, *name;
+	/* Differs from name if that is an alias: core/manager/homes/alias.h. */
+	const char *real_name;
 	int64_t since; /* wall ns; 0: unknown */
 	/* These may contain program output, paths and sizes, so they are only
 	 * shown to clients with access to the API. */

@@ -20,6 +20,7 @@
 #include "core/model/naming.h"
 #include "core/model/point.h"
 #include "core/model/schedule.h"
+#include "core/model/stack/protect.h"
 #include "core/model/status.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/manager/depends.h"
@@ -77,6 +78,16 @@ readable(struct stack_work *w, const struct service_spec *spec)
 			*target = is->name;
 		else if (was != NULL)
 			*target = arena_printf(w->c->a, "%s (old)", was->name);
+	}
+	for (uint32_t i = 0;
+	     ret.task.container != NULL && i < ret.task.container->mounts.count;
+	     i++) {
+		struct mount *m = &ret.task.container->mounts.v[i];
+
+		if (path_volume_mounted(m) != 0)
+			m->source =
+				path_volume_path(w->name, m->source, w->c->a)
+					?: m->source;
 	}
 	return ret;
 }

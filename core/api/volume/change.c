@@ -8,6 +8,7 @@
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/base/time_text.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
@@ -48,7 +49,8 @@ answer(struct asked *q)
 void
 asked_decide(struct control *c, void (*change)(struct asked *q))
 {
-	const char *name = str_or(c->r->params.name, "");
+	const char *name = alias_resolve(c->env->state,
+					 str_or(c->r->params.name, ""), c->a);
 	struct asked q = { c, .name = str_or(path_clean(name, c->a), name),
 			   .on = str_or(c->r->params.on, "") };
 

@@ -6,6 +6,7 @@
 #include "core/base/str.h"
 #include "core/codec/fields.h"
 #include "core/codec/strings.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/backed_up.h"
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
@@ -293,7 +294,8 @@ put_rows(struct buf *out, const char *before, const struct rows *all)
 void
 control_volume_list(struct control *c)
 {
-	const char *name = c->r->params.name;
+	const char *name =
+		alias_resolve(c->env->state, c->r->params.name, c->a);
 	struct answer answer = { 0 };
 	struct homes_view v;
 	struct volumes all;

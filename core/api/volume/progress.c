@@ -7,6 +7,7 @@
 #include "core/codec/fields.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/drain.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/cargo.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/stay.h"
@@ -50,6 +51,7 @@ TYPE(move_shown, "Move",
 	STRING(from, "From", 3, 0),
 	STRING(to, "To", 4, 0),
 	STRINGS(volumes, "Volumes", 5, 0),
+	STRINGS(shown_names, "ShownNames", 30, OMIT),
 	U64(round, "Round", 6, 0),
 	U64(done_bytes, "Done", 7, 0),
 	U64(total_bytes, "Total", 8, 0),
@@ -242,6 +244,8 @@ control_move_shown(struct homes_view *v, const struct volume_move *m)
 				  : NULL;
 
 		*array_push(&ret->volumes, &v->arena) = m->items.v[i].name;
+		*array_push(&ret->shown_names, &v->arena) =
+			alias_text(v->state, m->items.v[i].name, &v->arena);
 		if (x == NULL)
 			continue;
 		ret->round = i == 0 ? x->round : min_u64(ret->round, x->round);

@@ -26,7 +26,7 @@ struct move_shown {
 	const char *id;
 	int phase; /* enum move_phase */
 	const char *from, *to;
-	struct strings volumes;
+	struct strings volumes, shown_names;
 	uint64_t round, done_bytes, total_bytes;
 	const char *err;
 	int way; /* enum move_way */

@@ -13,6 +13,7 @@
 #include "core/base/str.h"
 #include "core/manager/controllers_impl.h"
 #include "core/manager/depends.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/scheduler/group.h"
 #include "core/model/naming.h"
 #include "core/manager/update/standby.h"
@@ -46,10 +47,13 @@ scheduler_assign(struct controllers *m, struct plan *p, struct draft *d,
 void
 scheduler_wait_for(struct plan *p, struct draft *d, const struct why *why)
 {
-	if (str_eq(draft_task(d)->status.err, why->text))
+	struct why shown = *why;
+
+	shown.text = alias_text(p->homes.state, why->text, &p->arena);
+	if (str_eq(draft_task(d)->status.err, shown.text))
 		return;
 	plan_status(p, d, TASK_PENDING, "pending task scheduling", "");
-	task_status_explain(&d->next->status, *why, object_arena(d->next));
+	task_status_explain(&d->next->status, shown, object_arena(d->next));
 }
 
 void

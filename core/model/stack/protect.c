@@ -13,6 +13,8 @@
 #include "core/model/text.h"
 
 #define TAIL_SHOWN_MAX 60
+#define HASH_LEN (sizeof("-00000000") - 1)
+#define DOTS_MAX 8 /* in a name whose path is searched for */
 
 NAMES(protect_level, "false", "true", "failover");
 
@@ -71,6 +73,48 @@ path_volume_name(const char *stack, const char *tail, enum path_kind kind,
 		a, "%s_%s-%08x%s", stack, shown,
 		(unsigned)hash_mix(hash_add(HASH_BEGIN, tail, strlen(tail))),
 		suffixes[kind]);
+}
+
+/* Returns "/db/data" for "db.data". A dot stays if its bit in dots is set. */
+static const char *
+tail_of(const char *shown, size_t len, unsigned dots, struct arena *a)
+{
+	char *tail = arena_printf(a, "/%.*s", (int)len, shown);
+
+	for (char *at = tail; (at = strchr(at, '.')) != NULL; at++, dots >>= 1)
+		*at = dots & 1 ? '.' : '/';
+	return tail;
+}
+
+/* Each dot was a slash or a dot, and the hash tells which. */
+const char *
+path_volume_path(const char *stack, const char *name, struct arena *a)
+{
+	const enum path_kind kind = path_volume_kind(name);
+	const char *shown;
+	unsigned count = 0;
+	size_t len;
+
+	if (kind == 0 || !str_starts(name, arena_printf(a, "%s_", stack)))
+		return NULL;
+	shown = name + strlen(stack) + 1;
+	len = strlen(shown) - strlen(suffixes[kind]);
+	for (size_t i = 0; i < len; i++)
+		count += shown[i] == '.';
+	if (len <= HASH_LEN || shown[len - HASH_LEN] != '-' ||
+	    strspn(shown + len - HASH_LEN + 1, "0123456789abcdef") <
+		    HASH_LEN - 1)
+		return arena_printf(a, ".%s", tail_of(shown, len, 0, a));
+	if (str_eq(path_volume_name(stack, "", kind, a), name))
+		return "./";
+	for (unsigned dots = 1; count <= DOTS_MAX && dots >> count == 0;
+	     dots++) {
+		const char *tail = tail_of(shown, len - HASH_LEN, dots, a);
+
+		if (str_eq(path_volume_name(stack, tail, kind, a), name))
+			return arena_printf(a, ".%s", tail);
+	}
+	return NULL;
 }
 
 enum path_kind

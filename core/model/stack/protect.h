@@ -36,6 +36,10 @@ enum path_kind { PATH_FOLDER = 1, PATH_FILE };
 /* Returns "shop_db.data.dir" for the tail "/db/data" of the stack shop. */
 const char *path_volume_name(const char *stack, const char *tail,
 			     enum path_kind kind, struct arena *a);
+/* Returns "./db/data" for that name, in a. Returns NULL for any other name, and
+ * for one that does not reveal its path, such as a path with spaces. */
+const char *path_volume_path(const char *stack, const char *name,
+			     struct arena *a);
 /* These return 0 for any other volume or mount. */
 enum path_kind path_volume_kind(const char *name);
 enum path_kind path_volume_mounted(const struct mount *m);

@@ -278,8 +278,8 @@ each_problem(struct scrape *s)
 	if (!find_problems(s->n, &a, &all))
 		return;
 	for (size_t i = 0; i < all.count; i++)
-		PUT(s, 1, { "kind", all.v[i].kind }, { "name", all.v[i].name },
-		    { "id", all.v[i].id });
+		PUT(s, 1, { "kind", all.v[i].kind },
+		    { "name", all.v[i].real_name }, { "id", all.v[i].id });
 }
 
 /* ---- the leader --------------------------------------------------------- */

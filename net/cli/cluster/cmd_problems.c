@@ -48,6 +48,7 @@ add_problem(struct table *t, const json_t *problem)
 	for (size_t i = 0; i < ARRAY_LEN(columns); i++)
 		if (i != AGO)
 			cell[i] = tree_str(problem, columns[i].field);
+	cell[NAME] = str_or(tree_str(problem, "ShownName"), cell[NAME]);
 	cell[AGO] = since != 0 ? text_ago(t->cli, since) : "";
 }
 

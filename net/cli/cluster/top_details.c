@@ -64,8 +64,10 @@ static void
 add_problem(json_t *lines, const json_t *p, struct arena *a)
 {
 	add_line(lines, "alarm",
-		 arena_printf(a, "%s: %s: %s", tree_str(p, "Name"),
-			      tree_str(p, "Kind"), tree_str(p, "Cause")));
+		 arena_printf(
+			 a, "%s: %s: %s",
+			 str_or(tree_str(p, "ShownName"), tree_str(p, "Name")),
+			 tree_str(p, "Kind"), tree_str(p, "Cause")));
 	add_line(lines, "plain",
 		 arena_printf(a, "Fix: %s", tree_str(p, "Remedy")));
 }

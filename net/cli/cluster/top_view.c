@@ -125,7 +125,8 @@ fill_problem(struct arena *a, const json_t *problem, struct row *r)
 	r->type = tree_str(problem, "Type");
 	r->id = tree_str(problem, "ID");
 	r->cell[0] = tree_str(problem, "Kind");
-	r->cell[1] = tree_str(problem, "Name");
+	r->cell[1] = str_or(tree_str(problem, "ShownName"),
+			    tree_str(problem, "Name"));
 	r->cell[2] = tree_str(problem, "Cause");
 	r->alarm = true;
 }

@@ -7,6 +7,8 @@
 #include "core/base/printable.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "core/model/stack/protect.h"
+#include "core/model/text.h"
 #include "net/cli/rows.h"
 #include "net/cli/stack/stack.h"
 #include "net/cli/tree.h"
@@ -188,6 +190,35 @@ complete_places(struct cli *cli, const struct strings *args)
 	}
 }
 
+/* Returns the name of the volume with an alias such as "shop:./data"; see
+ * core/manager/homes/alias.h. A path that has no volume is a directory. */
+static const char *
+volume_meant(struct cli *cli, const char *given)
+{
+	const size_t len = strcspn(given, ":/");
+	struct arena *a = &cli->arena;
+	json_auto_t *all = NULL;
+	const json_t *first;
+	const char *tail;
+	struct err ignored;
+
+	if (given[len] != ':' ||
+	    cli_get(cli,
+		    cli_path(cli, "/swarm/volumes",
+			     &(struct params){ .name = given }),
+		    &all, &ignored) < 0)
+		return given;
+	first = json_array_get(tree_get(all, "Volumes"), 0)
+			?: json_array_get(tree_get(all, "Former"), 0);
+	if (first != NULL)
+		return arena_strdup(a, tree_str(first, "Name"));
+	if (!str_starts(given + len, ":./"))
+		return given;
+	tail = path_clean(given + len + strlen(":."), a);
+	return path_volume_name(arena_strndup(a, given, len),
+				str_eq(tail, "/") ? "" : tail, PATH_FOLDER, a);
+}
+
 int
 project_complete_name(struct cli *cli, const struct parsed *p)
 {
@@ -198,6 +229,9 @@ project_complete_name(struct cli *cli, const struct parsed *p)
 
 	if (str_eq(p->command->path, "cp"))
 		complete_places(cli, &p->args);
+	if (strstr(str_or(p->command->usage, ""), "VOLUME") != NULL)
+		for (uint32_t i = 0; i < p->args.count; i++)
+			p->args.v[i] = volume_meant(cli, p->args.v[i]);
 	if (is_of_stack ||
 	    strstr(",exec,logs,service logs,service ps,", key) != NULL)
 		whole = whole_name(cli, given);

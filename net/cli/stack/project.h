@@ -24,7 +24,7 @@ int cmd_status(struct cli *cli, const struct parsed *p);
 int project_conclude(struct cli *cli, const struct stack_options *o,
 		     const char *stack, const struct json_t *before);
 /* Replaces the first argument of "logs", "exec" and the like, if it names only
- * a service of the project. */
+ * a service of the project. Replaces the aliases of volumes by their names. */
 int project_complete_name(struct cli *cli, const struct parsed *p);
 
 #endif

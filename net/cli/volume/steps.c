@@ -18,7 +18,8 @@ struct watch {
 static const char *
 volumes_of(const json_t *move, struct arena *a)
 {
-	const json_t *all = tree_get(move, "Volumes");
+	const json_t *all =
+		tree_get(move, "ShownNames") ?: tree_get(move, "Volumes");
 	const char *text = json_array_size(all) > 1 ? "volumes" : "volume";
 
 	for (size_t i = 0; i < json_array_size(all); i++)

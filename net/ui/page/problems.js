@@ -32,6 +32,8 @@ const opened = new Set(); // keys of the problems whose details are shown
 const serviceNamed = (name) => [...services.values()].find((s) => s.data.Name === name);
 /** @param {Problem} p */
 const kindText = (p) => p.Kind.replaceAll('-', ' ');
+/** @param {Problem} p */
+const shownName = (p) => p.ShownName || p.Name;
 /** @param {string} type @param {string} name */
 const problemOf = (type, name) => problems.find((p) => p.Type === type && p.Name === name);
 /** @param {Problem} p */
@@ -45,7 +47,7 @@ const twinsOf = (p) => p.Type !== 'volume' || !p.Cause || p.Effect ? [p] :
 const causes = () => problems.filter((x) => isCause(x) && twinsOf(x)[0] === x);
 /** @param {Problem[]} list */
 const alsoText = (list) => list.length > 0 &&
-	`also ${list.slice(0, FOLDED).map((o) => o.Name).join(', ')}${list.length > FOLDED ? ` and ${list.length - FOLDED} more` : ''}`;
+	`also ${list.slice(0, FOLDED).map(shownName).join(', ')}${list.length > FOLDED ? ` and ${list.length - FOLDED} more` : ''}`;
 
 // The managers wait for a second failure before they report a problem. A person
 // who watches a deploy should see the first.
@@ -82,7 +84,7 @@ const withCommands = (text) => text.split(/(?:"|(?<=: |^))(swarm [^";,]+)"?/).ma
 
 // The first problem stands for the others of its kind.
 /** @param {Problem[]} list */
-const consequenceLine = ([x, ...rest]) => make('p', { className: 'quiet' }, `${x.Name}: ${kindText(x)}: ${x.Cause}`,
+const consequenceLine = ([x, ...rest]) => make('p', { className: 'quiet' }, `${shownName(x)}: ${kindText(x)}: ${x.Cause}`,
 	...x.Remedy && x.Kind.startsWith('data-') ? ['; ', ...withCommands(x.Remedy)] : [],
 	rest.length > 0 && ` (${alsoText(rest)})`);
 
@@ -106,7 +108,7 @@ function nextStep(p, step) {
 /** @param {Problem} p @param {number} i @param {Problem[]} list */
 function problemItem(p, i, list) {
 	const since = p.SinceMs || Date.parse(p.Since ?? ''), type = p.Type ?? '', view = VIEW_OF[type];
-	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, p.Name) : p.Name;
+	const name = view ? link(view, ['backup', 'certificate', 'point'].includes(type) ? '' : p.Name, shownName(p)) : p.Name;
 	const s = p.CanRollBack && serviceNamed(p.Name);
 	const volume = p.PromotableVolume, also = alsoText(twinsOf(p).slice(1));
 	const hasLoss = [p, ...consequences(p)].some((x) => x.Acknowledgeable);
@@ -143,7 +145,7 @@ function drawProblems(here) {
 			rowsOf(VOLUMES).some((v) => v.Name === p.Name && isOfStack(v, here.name)) : serviceNamed(p.Name)?.data.Stack === here.name);
 	const all = causes();
 	const first = all.filter((p) => [...twinsOf(p), ...consequences(p)].some(isOwn)).slice(0, FOLDED);
-	const names = [...new Set(all.map((p) => p.Name || kindText(p)))];
+	const names = [...new Set(all.map((p) => shownName(p) || kindText(p)))];
 	$('wrong').hidden = problems.length === 0;
 	flag($('wrong'), 'recovered', all.every((p) => p.Recovered));
 	say($('wrong-title'), problems.length === 0 ? '' : `${count(all.length, 'problem')}: ${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ` and ${names.length - NAMED} more` : ''}`);

@@ -58,7 +58,7 @@ interface Task {
 }
 
 interface Problem {
-	Kind: string; Type?: string; Name?: string; Since?: string; SinceMs?: number;
+	Kind: string; Type?: string; Name?: string; ShownName?: string; Since?: string; SinceMs?: number;
 	Cause?: string | false; Remedy?: string | false;
 	Key?: string; CauseKey?: string; Effect?: string; Follows?: boolean;
 	NextStep?: string; Recovered?: boolean; Acknowledgeable?: boolean;

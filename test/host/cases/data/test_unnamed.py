@@ -144,7 +144,7 @@ def test_each_replica_has_its_own_until_the_service_is_removed():
         for slot in "12":
             has(m, "of-" + slot, "shop_db." + slot)
         m.swarm("stack", "rm", "--detach=false", "shop")
-        check_in("no longer uses its anonymous volume shop_db.1.data-", deploy(
+        check_in("no longer uses its anonymous volume shop_db:/d/data", deploy(
             m, compose_file("deploy: {labels: [swarm.ephemeral=/d/data]}"),
             "--accept", "data:shop_db"))
         check(list(risks(m, "-f", "lost-with=task")) == ["shop_db.1:/d/data"],

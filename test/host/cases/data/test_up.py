@@ -118,7 +118,7 @@ def test_a_folder_becomes_a_volume_with_each_row_and_goes_back():
         check_in('set "x-protect: true"', p.swarm("status", ok=None))
         write(p, True, **services)
         check_in("shop_web would keep using", p.swarm("up", "db", ok=False))
-        check_in("swarm volume promote shop_data.dir", p.swarm("up"))
+        check_in("swarm volume promote shop:./data", p.swarm("up"))
         check(mount_types(m, "shop_db") == mount_types(m, "shop_web") == {"volume"}, "volumes")
         original = p.get("data/log")
         point = p.stack("point", "ls", "-q").split()[-1]
@@ -361,7 +361,7 @@ def test_another_project_is_sent_from_a_folder_to_its_volume():
         sh(p, "db", "echo row >/d/rows")
         for mount in "../shop/data:/d", "../shop/data/part:/d:ro", p.path("data") + ":/d":
             write(other, app=service(mount))
-            check_in("mount the external volume shop_data.dir", other.swarm("up", "--dry-run", ok=False))
+            check_in('mount the external volume "shop_data.dir"', other.swarm("up", "--dry-run", ok=False))
         other.put("compose.yml", json.dumps({"services": {"app": service("shop_data.dir:/d:ro")},
                                              "volumes": {"shop_data.dir": {"external": True}}}))
         other.swarm("up")

@@ -53,6 +53,26 @@ T(each_path_has_a_volume_of_its_own)
 	       "s_project-fe4c2473.dir");
 }
 
+T(a_volumes_name_reveals_its_path)
+{
+	static const char *const tails[] = { "/data",	 "/db/data",
+					     "/db.data", "/a.b/c/d.e.conf",
+					     "/.env",	 "/my-20270108/x" };
+	owned(arena_fini) struct arena a = { 0 };
+
+	for (size_t i = 0; i < ARRAY_LEN(tails); i++)
+		EQ_STR(path_volume_path(
+			       "a_b",
+			       path_volume_name("a_b", tails[i], PATH_FILE, &a),
+			       &a),
+		       arena_printf(&a, ".%s", tails[i]));
+	EQ_STR(path_volume_path("s", "s_project-fe4c2473.dir", &a), "./");
+	OK(path_volume_path("s", path_volume_name("s", "/a b", PATH_FILE, &a),
+			    &a) == NULL);
+	OK(path_volume_path("s", "t_data.dir", &a) == NULL);
+	OK(path_volume_path("s", "s_data", &a) == NULL);
+}
+
 T(data_is_carried_only_to_the_same_path_of_the_project)
 {
 	owned(arena_fini) struct arena a = { 0 };
