@@ -182,7 +182,8 @@ const struct sight sight_of_images = {
 const struct sight sight_of_problems = {
 	.fields = "Key Kind Type ID Name Since Cause Remedy Promise Evidence "
 		"State ProvedAt Problem CauseKey Effect NextStep Recovered "
-		"Acknowledgeable PromotableVolume CanRollBack CanKeep",
+		"Acknowledgeable PromotableVolume CanRollBack CanKeep "
+		"ShownName",
 	.is_own = is_own_problem };
 const struct sight sight_of_routes = {
 	.fields = "URL Service Spec{" ROUTE "} Tasks Proxies Certificate State "
