@@ -132,7 +132,7 @@ def test_a_run_of_a_service_that_is_not_deployed_finds_the_files_of_its_project(
 
 
 @long
-def test_a_new_folder_beside_a_volume_on_another_host_names_the_move():
+def test_a_new_folder_beside_a_volume_on_another_host_moves_the_volume():
     with Cluster(managers=1, workers=1) as c:
         own_disks(c)
         load(c)
@@ -141,9 +141,8 @@ def test_a_new_folder_beside_a_volume_on_another_host_names_the_move():
         write(p, db=service(volumes=["data:/d"]))
         only_on(c, worker, lambda: compose(p, "up", "-d"))
         write(p, db=service(volumes=["data:/d", "./folder:/f"]))
-        check_in(f'"swarm volume move shop_data {m.name}"', compose(p, "up", "-d", ok=False))
-        p.swarm("volume", "move", "shop_data", m.name)
         compose(p, "up", "-d")
+        check(m.swarm("volume", "inspect", "-f", "{{.Status.Node}}", "shop_data").strip() == m.name, "its node")
 
 
 @long
