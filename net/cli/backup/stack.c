@@ -270,7 +270,7 @@ static const struct flag restore_flags[] = {
 
 const struct command backup_restore_commands[] = {
 	{ "backup restore", NULL, "[OPTIONS] [STACK|SERVICE:PATH]",
-	  "Restore an application, or a file by its container path",
+	  "Restore an application or a file (one volume: 'volume restore')",
 	  "swarm backup restore --at 24h web:/srv/uploads/logo.png",
 	  FLAG_ARRAY(restore_flags), 0, 1, 0, cmd_backup_restore },
 	{ 0 },
