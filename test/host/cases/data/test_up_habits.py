@@ -82,7 +82,7 @@ def test_the_advice_for_an_unnamed_volume_works():
         sh(p, "db", "echo row >/d/rows")
         p.swarm("down")
         mount("empty")
-        mount(re.search(r"in volume (\S+) .* external", p.swarm("up", ok=False))[1], external=True)
+        mount(re.search(r'external volume "(\S+)"', p.swarm("up", ok=False))[1], external=True)
         p.swarm("up")
         mount("named")
         for command in re.search('first run "swarm (.*?)"', p.swarm("up", ok=False))[1].split(" && swarm "):
