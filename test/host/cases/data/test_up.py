@@ -180,8 +180,8 @@ def test_a_dead_host_loses_no_more_than_the_summary_says():
         q = Project("shop", {"compose.yml": p.get("compose.yml"), **dict.fromkeys(files, "two")}, m)
         wait_for("more rows than may be lost",
                  lambda: int(sh(q, "db", "wc -l </d/log")) > int(reported[1]), 120)
+        died = time.time()  # power_off() returns long after the last write on a busy machine
         dead.power_off()
-        died = time.time()
         c.leader([h for h in c.hosts if h is not dead])
         wait_for("the takeover", lambda: [t for t in m.live("shop_db") if t["NodeID"] != dead.id], 120)
         last = max(t for t in map(int, sh(q, "db", "cat /d/log").split()) if t <= died)
