@@ -160,6 +160,13 @@ conflict_of(struct homes_view *v, const struct fill *f,
 			     f->head.id);
 }
 
+/* The snapshots may have been renamed, so a failure would lose them. */
+static bool
+outlasts_outage(const struct fill *f)
+{
+	return f->phase == FILL_COMMITTING && fill_uses_up(f);
+}
+
 static const char *
 item_obstacle(struct homes_view *v, const struct fill *f,
 	      const struct fill_item *item)
@@ -174,7 +181,7 @@ item_obstacle(struct homes_view *v, const struct fill *f,
 		replace_lost_home(v, item->volume_id, item->from.node_id);
 
 	if (n == NULL ||
-	    (n->status.state == NODE_DOWN &&
+	    (n->status.state == NODE_DOWN && !outlasts_outage(f) &&
 	     llabs(v->now.wall_ns - n->down_since) >= JOB_SILENCE_NS))
 		return "its node is down";
 	/* An earlier loss was an impact of the request. */
@@ -526,12 +533,42 @@ await_copies(struct plan *p, const struct fill *f)
 static void
 await_stop(struct plan *p, const struct fill *f)
 {
-	if (!stop_stack(p, f) || f->phase != FILL_STOPPING)
+	if (!stop_stack(p, f))
 		return;
 	if (f->purpose == FILL_CARRY && carry_may_copy(&p->homes, f))
 		enter_phase(&p->homes, f, FILL_WAITING);
 	else if (f->purpose != FILL_CARRY && fill_is_ready(&p->homes, f))
 		enter_phase(&p->homes, f, FILL_COMMITTING);
+}
+
+static const char *
+down_text(struct homes_view *v, const struct node_object *n,
+	  const struct fill_item *item)
+{
+	return arena_printf(&v->arena,
+			    "node %s, which is down and has the new copy of "
+			    "%s: start it, or remove it with \"swarm node rm "
+			    "%s\"",
+			    node_name(n), stay_word(item->name, &v->arena),
+			    n->head.id);
+}
+
+/* commit.c ends this phase. */
+static void
+await_commit(struct plan *p, const struct fill *f)
+{
+	const char *waits = NULL;
+
+	(void)stop_stack(p, f);
+	for (uint32_t i = 0; outlasts_outage(f) && i < f->items.count; i++) {
+		const struct fill_item *item = &f->items.v[i];
+		const struct node_object *n =
+			homes_node(&p->homes, item->from.node_id);
+
+		if (n != NULL && n->status.state == NODE_DOWN)
+			waits = down_text(&p->homes, n, item);
+	}
+	wait_for(&p->homes, f, str_or(waits, ""));
 }
 
 /* Returns what the item waits for; NULL if it has arrived, or never will. */
@@ -551,11 +588,7 @@ arrive(struct homes_view *v, const struct fill *f, uint32_t at)
 		take_swapped(v, f, at);
 	if (n != NULL && n->status.state == NODE_DOWN &&
 	    (is_folder(item) || is == ARRIVAL_AWAITED))
-		return arena_printf(
-			&v->arena,
-			"node %s, which is down and has the new copy of %s: "
-			"start it, or remove it with \"swarm node rm %s\"",
-			node_name(n), word, n->head.id);
+		return down_text(v, n, item);
 	if (n != NULL && is_folder(item))
 		return arena_printf(&v->arena, "%s on %s: %s", word,
 				    node_name(n),
@@ -659,7 +692,7 @@ fill_step(struct controllers *m, struct plan *p)
 		[FILL_WAITING] = await_point,
 		[FILL_COPYING] = await_copies,
 		[FILL_STOPPING] = await_stop,
-		[FILL_COMMITTING] = await_stop,
+		[FILL_COMMITTING] = await_commit,
 		[FILL_ARRIVING] = await_arrival,
 		[FILL_CLEANING] = await_cleaning,
 		[FILL_ENDED] = expire,
@@ -675,7 +708,7 @@ fill_step(struct controllers *m, struct plan *p)
 			fill_fail(homes_edit(&p->homes, f), why);
 		else if (f->phase >= FILL_WAITING)
 			phases[f->phase](p, f);
-		if (why == NULL && may_fail)
+		if (why == NULL && may_fail && !outlasts_outage(f))
 			watch_nodes(p, f);
 	}
 }

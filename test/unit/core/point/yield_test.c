@@ -198,3 +198,42 @@ T(a_schedule_leaves_a_new_point_alone_but_does_not_become_overdue)
 	EQ(demand_defer(&v, "blog", "@daily", now), now);
 	homes_view_end(&v, NULL);
 }
+
+/* Returns the rollback that has not ended, or NULL. */
+static const struct fill *
+rollback(const struct server *x)
+{
+	state_each (struct fill, f, x->s.c.state, OBJECT_FILL)
+		if (f->purpose == FILL_RETURN && f->phase != FILL_ENDED)
+			return f;
+	return NULL;
+}
+
+T(a_rollback_that_uses_up_its_point_waits_for_its_node)
+{
+	owned(server_close) struct server x;
+	struct node_object *n;
+	uint64_t epoch;
+
+	server_open(&x, 25 * GB);
+	work(&x, DEPLOY, SHOP("2"));
+	epoch = shop_volume(&x.s, "shop_data")->epoch;
+	EQ(shop_ask(&x.s, "POST /stacks/shop/restore?to=1.2", NULL), 200);
+	for (int i = 0; rollback(&x)->phase != FILL_COMMITTING; i++) {
+		OK(i < ROUNDS);
+		shop_round(&x.s);
+	}
+	OK(fill_uses_up(rollback(&x)));
+	shop_lose(&x.s, x.h->id);
+	ct_wait_ms(&x.s.c, 2 * JOB_SILENCE_NS / NS_PER_MS);
+	shop_leader(&x.s);
+	OK(rollback(&x) != NULL && rollback(&x)->phase == FILL_COMMITTING);
+	OK(strstr(rollback(&x)->waits, "which is down") != NULL);
+	n = ct_node(&x.s.c, x.h->id);
+	n->status.state = NODE_READY;
+	x.h->is_down = false;
+	ct_node_put(&x.s.c, n);
+	run(&x);
+	OK(rollback(&x) == NULL);
+	OK(shop_volume(&x.s, "shop_data")->epoch > epoch);
+}
