@@ -343,9 +343,12 @@ add_snapshot(struct planning *w, const struct snapshot *s, struct err *e)
 	duration_format((w->v.now.wall_ns - s->as_of) / NS_PER_S * NS_PER_S,
 			age);
 	warn(w, arena_printf(
-			w->c->a,
-			"The %s on %s will be restored to its state at %s%s.",
-			stay_word(s->name, w->c->a), s->hostname, when,
+			w->c->a, "The %s on %s will be restored %s %s%s.",
+			stay_word(s->name, w->c->a), s->hostname,
+			/* A backup is dated after its snapshot was taken. */
+			w->stored != NULL ? "from its backup of"
+					  : "to its state at",
+			when,
 			w->stored != NULL && !source_is_path(s->name) &&
 					(o == NULL || str_empty(o->node_id))
 				? ""

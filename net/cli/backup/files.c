@@ -32,7 +32,7 @@ struct place {
 	const struct snapshot_use *mount;
 	const char *target; /* of that mount, cleaned */
 	struct backup_request request;
-	const char *backup; /* "the backup of TIME" */
+	const char *backup; /* in words, such as "the backup of TIME" */
 };
 
 /* ---- the place ----------------------------------------------------------- */
@@ -141,9 +141,7 @@ find_backup(struct place *w, struct err *e)
 	const struct stack_time *at;
 	struct stack_times t;
 
-	w->backup =
-		arena_printf(&r->cli->arena, "the backup of %s",
-			     times_text(w->series->good_at, &r->cli->arena));
+	w->backup = "the latest backup";
 	if (r->source == NULL && !flag_given(r->p, "at") &&
 	    w->series->good_at > 0)
 		return 0;
