@@ -55,6 +55,11 @@ def status(s):
     return s.m.swarm("status", "shop")
 
 
+def wait_for_warning(s):
+    """The room of a copy that was just deleted counts as free until the disk is measured again."""
+    wait_for("status says that the restore point may give way", lambda: THREATENED in status(s))
+
+
 def usable(s):
     return [name for name, state in zip(s.points(), s.points("Status")) if state == "ready"]
 
@@ -71,7 +76,7 @@ def test_it_lives_through_deployments_backups_restore_tests_and_a_restore():
         s.version(2)
         s.version(3)
         check(usable(s) == ["2.1"], s.points("Status"))
-        check_in(THREATENED, status(s))
+        wait_for_warning(s)
 
         backups.to_directory(s.c)
         backup(m, "create")
@@ -106,7 +111,7 @@ def test_a_broken_release_and_a_rollback_with_data_need_no_third_copy():
                   "web": service(2, "files:/d", start="exit 1", deploy=stays)}, ok=False)
         check_in("1.1 stays", s.version(3))
         s.write("damaged")
-        check_in(THREATENED, status(s))
+        wait_for_warning(s)
         check_in("uses up restore point 1.1", s.back())
         holds(s, "first", 1)
         s.version(4, start="exit 1", ok=False)
