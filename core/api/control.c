@@ -621,7 +621,7 @@ needs_state(const struct op_row *row)
 	return row->by == OP_BY_LEADER || row->forward == OP_FORWARD_ATTACH;
 }
 
-/* Other replies return what users have stored, which must stay as it is. */
+/* Other replies contain the users' stored objects, which must not change. */
 static bool
 has_messages(const struct control *c)
 {

@@ -37,7 +37,7 @@ enum path_kind { PATH_FOLDER = 1, PATH_FILE };
 const char *path_volume_name(const char *stack, const char *tail,
 			     enum path_kind kind, struct arena *a);
 /* Returns "./db/data" for that name, in a. Returns NULL for any other name, and
- * for one that does not reveal its path, such as a path with spaces. */
+ * if the name does not reveal its path, as for a path with spaces. */
 const char *path_volume_path(const char *stack, const char *name,
 			     struct arena *a);
 /* These return 0 for any other volume or mount. */

@@ -24,7 +24,7 @@
 #define SECTOR_BYTES 512
 #define SLICE_NS (STANDBY_CHECK_NS / SCRUB_SLICES)
 /* A scrub ends the standby's rest, and costs writes on both hosts. A small copy
- * therefore compares the slices of about four hours at once. A large one does
+ * therefore compares about four hours of slices in one batch. A large copy does
  * not, because that would delay its sync. */
 #define BATCH_SLICES 24
 #define LARGE_SLICE_BYTES (2 * STRIPE_BYTES)
