@@ -5,10 +5,13 @@
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
 #include "core/history/history.h"
+#include "core/manager/controllers_impl.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/job.h"
 #include "core/manager/references.h"
+#include "core/manager/update/policy.h"
 #include "core/manager/update/revision.h"
+#include "core/manager/upgrade.h"
 #include "core/model/schedule.h"
 #include "core/state/tags.h"
 
@@ -33,6 +36,24 @@ owners_of(const struct state *s, enum object_type type, const char *stack,
 	return ret;
 }
 
+/* A port that opens much later is not a part of the start. */
+static bool
+has_listened(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (t->status.listened_at != 0 &&
+		    t->status.listened_at - t->running_at <
+			    POLICY_PATIENCE_NS &&
+		    controllers_is_current(state, s, t))
+			return upgrade_allows(state, RELEASE_0_8);
+	}
+	return false;
+}
+
 struct stack_state
 capture_stack(const struct state *s, const char *stack, struct arena *a)
 {
@@ -46,6 +67,8 @@ capture_stack(const struct state *s, const char *stack, struct arena *a)
 
 		*r = revision_pinned(s, o);
 		r->never_ran = homes_never_ran(s, o);
+		if (has_listened(s, o))
+			*array_push(&ret.listeners, a) = o->spec.name;
 	}
 	state_each (struct network, o, s, OBJECT_NETWORK)
 		if (str_eq(stack_of(&o->head), stack))

@@ -176,6 +176,10 @@ struct slow_start {
 };
 struct slow_start slow_explain(const struct control_env *env,
 			       struct task_list tasks);
+/* Returns one of these services that runs, but is not listening yet, or NULL.
+ */
+const char *slow_find_silent(const struct state *state,
+			     const struct strings *services);
 /* Warns if visitors need s, and its new container is not listening yet. */
 struct objection slow_objection(const struct control_env *env,
 				const struct service *s, struct arena *a);

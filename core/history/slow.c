@@ -111,3 +111,32 @@ slow_objection(const struct control_env *env, const struct service *s,
 	}
 	return (struct objection){ 0 };
 }
+
+static bool
+is_unheard(const struct state *state, const struct service *s)
+{
+	const struct task_span all = state_tasks_of_service(state, s->head.id);
+
+	for (size_t i = 0; i < all.count; i++) {
+		const struct task *t = all.v[i];
+
+		if (task_is_wanted(t) && t->status.state == TASK_RUNNING &&
+		    t->status.listened_at == 0 &&
+		    !str_eq(t->status.health, "healthy"))
+			return true;
+	}
+	return false;
+}
+
+const char *
+slow_find_silent(const struct state *state, const struct strings *services)
+{
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s =
+			state_named(state, OBJECT_SERVICE, services->v[i]);
+
+		if (s != NULL && is_unheard(state, s))
+			return s->spec.name;
+	}
+	return NULL;
+}

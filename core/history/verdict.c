@@ -7,6 +7,7 @@
  */
 #include "core/api/stack/stack.h"
 #include "core/base/str.h"
+#include "core/base/time_text.h"
 #include "core/codec/strings.h"
 #include "core/history/verdict_impl.h"
 #include "core/manager/controllers_impl.h"
@@ -547,6 +548,46 @@ verdict_objection(const struct control_env *env, struct object_span services,
 	return ret;
 }
 
+/* Returns the rollback with data that has created the entry, or NULL. */
+static const struct fill *
+fill_of_entry(const struct trial *t)
+{
+	state_each (struct fill, f, t->env->state, OBJECT_FILL)
+		if (f->entry == t->e->number && str_eq(f->stack, t->e->stack))
+			return f;
+	return NULL;
+}
+
+/* Returns whether the restored services listen, as they did before. A database
+ * may need minutes to recover from a snapshot. */
+static bool
+hear_listeners(struct trial *t)
+{
+	const struct fill *f = fill_of_entry(t);
+	const char *name =
+		f != NULL ? slow_find_silent(t->env->state, &f->listeners)
+			  : NULL;
+	char limit[TIME_TEXT_MAX];
+	int64_t *since;
+
+	if (name == NULL)
+		return true;
+	since = clock_of(t, "listeners", sizeof(*since));
+	*since = *since ?: mono_ns(t);
+	t->ret.shown.waits =
+		arena_printf(t->a, "%s is not listening on a port yet", name);
+	duration_format(POLICY_PATIENCE_NS, limit);
+	if (mono_ns(t) - *since >= POLICY_PATIENCE_NS)
+		conclude(t, ENTRY_FAILED,
+			 arena_printf(t->a,
+				      "the data was restored, but %s is still "
+				      "not listening on a port after %s; see: "
+				      "swarm service logs %s",
+				      name, limit, name));
+	wake_in(t, LOOK_MS);
+	return false;
+}
+
 /* Returns whether no feature holds the success back. */
 static bool
 hear_objections(struct trial *t)
@@ -647,10 +688,10 @@ fail_or_wait(struct trial *t, const struct subject *failed)
 static void
 check_data(struct trial *t)
 {
-	state_each (struct fill, f, t->env->state, OBJECT_FILL)
-		if (f->entry == t->e->number && str_eq(f->stack, t->e->stack) &&
-		    !str_empty(f->err))
-			conclude(t, ENTRY_FAILED, f->err);
+	const struct fill *f = fill_of_entry(t);
+
+	if (f != NULL && !str_empty(f->err))
+		conclude(t, ENTRY_FAILED, f->err);
 }
 
 static struct entry_verdict
@@ -677,7 +718,7 @@ try_entry(struct trial *t)
 		fail_or_wait(t, failed);
 	else if (open != NULL)
 		t->ret.shown.blocker = open->s->spec.name;
-	else if (hear_objections(t))
+	else if (hear_listeners(t) && hear_objections(t))
 		succeed(t);
 	return t->ret;
 }

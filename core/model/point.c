@@ -101,6 +101,8 @@ TYPE(fill, "Fill",
 	     OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	U64(entry, "Entry", 12, OMIT),
 	STRING(undo, "Undo", 13, OMIT),
+	STRINGS(listeners, "Listeners", 18,
+		OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	U64(done_bytes, "Done", 14, 0),
 	U64(total_bytes, "Total", 15, 0));
 #undef THIS

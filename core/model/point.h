@@ -148,6 +148,9 @@ struct fill {
 	/* After the commit of a return: */
 	uint64_t entry;
 	const char *undo; /* the name of the point that undoes it */
+	/* The listeners of the restored state, for which its entry waits.
+	 * Before the commit, those of the state that it replaces. */
+	struct strings listeners;
 	/* Computed for the API, never stored: */
 	uint64_t done_bytes, total_bytes;
 };

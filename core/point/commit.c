@@ -57,6 +57,7 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 			      .uncovered = now.uncovered,
 			      .gives_way =
 				      upgrade_allows(v->state, RELEASE_0_8) };
+	struct point *undo;
 
 	for (uint32_t i = 0; i < f->items.count; i++) {
 		const struct fill_item *item = &f->items.v[i];
@@ -76,10 +77,12 @@ add_undo_point(struct homes_view *v, const struct fill *f)
 		s.path = item->aside;
 		*array_push(&like.snapshots, &v->arena) = s;
 	}
-	return controllers_has_stack(v->state, f->stack) ||
-			       like.snapshots.count > 0
-		       ? take_new(v, &like)
-		       : NULL;
+	if (!controllers_has_stack(v->state, f->stack) &&
+	    like.snapshots.count == 0)
+		return NULL;
+	undo = take_new(v, &like);
+	undo->state.listeners = strings_copy(&f->listeners, object_arena(undo));
+	return undo;
 }
 
 /* No task of the replaced version is left, and none may follow: the data is
@@ -168,6 +171,8 @@ commit(struct feature_node *n, const struct fill *f, const struct point *p)
 	} else {
 		undo = add_undo_point(&v, f);
 		to->entry = start_new_history(&reply.tx, f->stack);
+		to->listeners =
+			strings_copy(&p->state.listeners, object_arena(to));
 		to->undo = undo != NULL ? point_name(undo, object_arena(to))
 					: NULL;
 		forget_failures(&v, &reply.tx, f->stack);

@@ -638,6 +638,16 @@ await_cleaning(struct plan *p, const struct fill *f)
 	enter_phase(&p->homes, f, FILL_ENDED);
 }
 
+static bool
+has_running_entry(struct plan *p, const struct fill *f)
+{
+	const struct entries all =
+		history_entries(p->m->state, f->stack, &p->arena);
+	const uint32_t at = history_index(all, f->entry);
+
+	return at < all.count && all.v[at]->result == ENTRY_RUNNING;
+}
+
 /* A preview without its data stays held until it is removed or redeployed. */
 static void
 expire(struct plan *p, const struct fill *f)
@@ -648,7 +658,8 @@ expire(struct plan *p, const struct fill *f)
 	if (from != NULL && from->origin == POINT_FOR_COPY &&
 	    from->phase != POINT_DELETING)
 		take_delete(&p->homes, from);
-	if (holds(f) && controllers_has_stack(p->m->state, f->stack))
+	if ((holds(f) && controllers_has_stack(p->m->state, f->stack)) ||
+	    (f->listeners.count > 0 && has_running_entry(p, f)))
 		return;
 	if (holds(f) || llabs(p->now.wall_ns - f->ended_at) >= KEPT_NS)
 		homes_delete(&p->homes, f);

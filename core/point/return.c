@@ -613,6 +613,9 @@ plan_return(struct planning *w, struct err *e)
 			.stack = c->r->target,
 			.point_id = w->p->head.id,
 			.author = history_author(c),
+			.listeners =
+				capture_stack(w->v.state, c->r->target, c->a)
+					.listeners,
 			.message = str_or(
 				c->r->params.message,
 				arena_printf(c->a, "back to %s%s, with data",

@@ -10,7 +10,9 @@ TYPE(stack_state, "StackState",
 	LIST(networks, "Networks", 2, INTERNAL, network),
 	LIST_AS(secrets, "Secrets", 3, INTERNAL, content_owner, secret_type),
 	LIST_AS(configs, "Configs", 4, INTERNAL, content_owner, config_type),
-	PTR(variables, "Variables", 5, INTERNAL, variables));
+	PTR(variables, "Variables", 5, INTERNAL, variables),
+	STRINGS(listeners, "Listeners", 6,
+		OMIT | INTERNAL | SINCE(RELEASE_0_8)));
 #undef THIS
 
 #define THIS struct stack_undo
@@ -24,6 +26,8 @@ TYPE(stack_undo, "StackUndo",
 	LIST_AS(was.configs, "Configs", 6, INTERNAL, content_owner,
 		config_type),
 	PTR(was.variables, "Variables", 9, INTERNAL, variables),
+	STRINGS(was.listeners, "Listeners", 10,
+		OMIT | INTERNAL | SINCE(RELEASE_0_8)),
 	STRINGS(new_services, "NewServices", 7, INTERNAL),
 	STRINGS(new_networks, "NewNetworks", 8, INTERNAL));
 #undef THIS

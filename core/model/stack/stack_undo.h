@@ -21,6 +21,8 @@ struct stack_state {
 	LIST_OF(struct network) networks;
 	struct content_owners secrets, configs; /* their contents are kept */
 	struct variables *variables;		/* NULL: unknown */
+	/* The services that listened on a port soon after their start. */
+	struct strings listeners;
 };
 
 static inline const struct content_owners *

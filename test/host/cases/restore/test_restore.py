@@ -81,6 +81,26 @@ def test_an_application_returns_after_its_volumes_and_image_were_deleted():
 
 
 @long
+def test_a_restore_waits_until_the_database_listens_again():
+    """The database has no visitors, and no earlier task is left that has listened."""
+    with Cluster(1) as c:
+        s = Shop(c, is_protected=False)
+        backups.to_directory(c)
+        s.m.swarm("update", "--backup-volumes", "off", "--backup-drill", "off")
+        start = "while [ -e /d/recovering ]; do sleep 0.2; done; busybox httpd -p 80"
+        s.deploy({"db": service(0, "rows:/d", start=start)}, volumes={"rows": {}})
+        s.sh("shop_db", "busybox touch /d/recovering")
+        s.m.swarm("backup", "create")
+        s.m.swarm("compose", "-p", "shop", "down", "-v")
+        with Background(s.m, "backup", "restore", "shop") as b:
+            b.says("shop_db is not listening on a port yet")
+            check(not b.has_ended(), b.text())
+            s.sh("shop_db", "rm /d/recovering")
+            wait_for("the restore has ended", b.has_ended)
+            check(b.process.returncode == 0, b.text())
+
+
+@long
 def test_an_application_of_a_lost_cluster_joins_the_others():
     with Cluster(1) as c:
         s = saved(c)
