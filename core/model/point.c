@@ -117,3 +117,12 @@ point_name(const struct point *p, struct arena *a)
 				      (unsigned long long)p->entry,
 				      (unsigned long long)p->number);
 }
+
+bool
+fill_uses_up(const struct fill *f)
+{
+	for (uint32_t i = 0; i < f->items.count; i++)
+		if (f->items.v[i].moves)
+			return true;
+	return false;
+}

@@ -162,5 +162,7 @@ extern const struct enum_names point_origin_names, point_phase_names,
 
 /* Returns "41.2", or the ID of a point without a stack. */
 const char *point_name(const struct point *p, struct arena *a);
+/* Returns whether f takes the snapshots of its point instead of copies. */
+bool fill_uses_up(const struct fill *f);
 
 #endif

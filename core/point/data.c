@@ -13,7 +13,7 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume/volume_job.h"
 #include "core/model/text.h"
-#include "core/point/points.h"
+#include "core/point/yield.h"
 #include "core/protocol/volume/unnamed.h"
 #include "core/model/stack/protect.h"
 #include "core/state/tags.h"
@@ -437,6 +437,7 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 	const struct node_object *n = homes_node(v, node_id);
 	char need[TIME_TEXT_MAX], shortfall[TIME_TEXT_MAX];
 	struct node_usage u = { 0 };
+	const char *advice;
 	uint64_t taken;
 
 	(void)controllers_usage_of(v->m, node_id,
@@ -449,6 +450,12 @@ data_check_room(struct homes_view *v, const char *node_id, uint64_t bytes,
 			  (u.disk.total_bytes == 0 || !disk_is_short(&u.disk))))
 		return 0;
 	size_human(bytes, need);
+	advice = yield_undo_advice(v, node_id);
+	if (*advice != '\0')
+		return err_set(
+			e, -ENOSPC,
+			"the disk of %s has no room for a copy of %s: %s",
+			node_name(n), need, advice);
 	size_human(max_u64(disk_bytes_to_free(&u.disk) + bytes - taken, 1),
 		   shortfall);
 	return err_set(

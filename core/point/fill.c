@@ -83,21 +83,24 @@ fill_need(const struct fill *f)
 	return (struct room_need){ .stack = f->is_from_backup ? f->stack : NULL,
 				   .purpose = "a restore",
 				   .source_id = f->point_id,
+				   .displaces_new_undo = true,
 				   .is_urgent = true };
 }
 
-bool
-fill_uses_up(const struct fill *f)
+/* A snapshot in a pool needs no room, and may be read-only. */
+void
+fill_use_up(struct fill *f)
 {
 	for (uint32_t i = 0; i < f->items.count; i++)
-		if (f->items.v[i].moves)
-			return true;
-	return false;
+		f->items.v[i].moves = f->items.v[i].from.size_bytes > 0;
 }
 
+/* Before FILL_COMMITTING, no snapshot has moved, so none has to be returned. */
 void
 fill_fail(struct fill *f, const char *why)
 {
+	for (uint32_t i = 0; i < f->items.count; i++)
+		f->items.v[i].moves &= f->phase >= FILL_COMMITTING;
 	f->err = arena_strdup(object_arena(f), why);
 	f->waits = NULL;
 	f->phase = FILL_CLEANING;
@@ -160,7 +163,7 @@ conflict_of(struct homes_view *v, const struct fill *f,
 			     f->head.id);
 }
 
-/* The snapshots may have been renamed, so a failure would lose them. */
+/* The snapshots may have been renamed, so even a failure needs their node. */
 static bool
 outlasts_outage(const struct fill *f)
 {
@@ -236,7 +239,7 @@ fill_obstacle(struct homes_view *v, const struct fill *f)
 	return f->purpose == FILL_CARRY ? carry_obstacle(v, f, p) : NULL;
 }
 
-/* A snapshot is moved at the last moment, because a failure would lose it. */
+/* A snapshot is moved at the last moment, so that it rarely has to return. */
 static bool
 is_due(const struct fill *f, const struct fill_item *item)
 {
@@ -402,8 +405,9 @@ fill_aside(struct homes_view *v, const struct fill *f,
 	const bool is_link =
 		path != NULL && str_starts(str_or(path->leads_to, ""), "/");
 
-	return arena_printf(&v->arena, "%s.former-%.8s",
-			    is_link ? path->leads_to : item->name, f->head.id);
+	return arena_printf(&v->arena, "%s" ASIDE_INFIX "%.*s",
+			    is_link ? path->leads_to : item->name, ASIDE_ID_LEN,
+			    f->head.id);
 }
 
 /* The folders within it are other directories now, too. */
@@ -620,6 +624,26 @@ await_arrival(struct plan *p, const struct fill *f)
 		enter_phase(&p->homes, f, FILL_ENDED);
 }
 
+/* Returns what the snapshot of an item waits for; NULL if it is back in its
+ * restore point, or never will be. */
+static const char *
+await_return(struct homes_view *v, const struct fill *f,
+	     const struct fill_item *item)
+{
+	const struct node_object *n = homes_node(v, item->from.node_id);
+	const struct volume_work *w = work_of(v, f, item, VOLUME_UNFILL);
+
+	if (n == NULL || (w != NULL && w->ready &&
+			  replace_copy(v, replacement_of(f, item)) == NULL))
+		return NULL;
+	if (n->status.state == NODE_DOWN)
+		return down_text(v, n, item);
+	return arena_printf(&v->arena, "%s to return the snapshot of %s%s%s",
+			    node_name(n), stay_word(item->name, &v->arena),
+			    w != NULL && !str_empty(w->err) ? ": " : "",
+			    w != NULL ? str_or(w->err, "") : "");
+}
+
 static void
 await_cleaning(struct plan *p, const struct fill *f)
 {
@@ -627,7 +651,13 @@ await_cleaning(struct plan *p, const struct fill *f)
 		const struct fill_item *item = &f->items.v[i];
 		const struct node_object *n =
 			homes_node(&p->homes, item->from.node_id);
+		const char *waits =
+			item->moves ? await_return(&p->homes, f, item) : NULL;
 
+		if (waits != NULL) {
+			wait_for(&p->homes, f, waits);
+			return;
+		}
 		if (is_folder(item) && n != NULL &&
 		    n->status.state != NODE_DOWN &&
 		    work_of(&p->homes, f, item, VOLUME_UNFILL) == NULL)
@@ -773,6 +803,10 @@ order_for(struct homes_view *v, const struct fill *f,
 		return replace_order(r, true).order;
 	if (f->phase == FILL_ARRIVING && !item->is_swapped)
 		return order_swap(replace_name(r), item->aside);
+	if (f->phase == FILL_CLEANING && item->moves)
+		return order_return_snapshot(replace_name(r),
+					     name_of_snapshot(&item->from),
+					     item->from.path);
 	if (f->phase == FILL_CLEANING && is_folder(item))
 		return order_unfill(replace_name(r));
 	return (struct volume_order){ 0 };

@@ -13,6 +13,7 @@ struct disk_history {
 	uint64_t copy_bytes, free_bytes; /* at the last step */
 	uint64_t expected_bytes;	 /* will be free */
 	uint64_t until_ms;
+	uint64_t settled_ms; /* when the last deletion is surely measured */
 };
 
 /* A restore test gives its volumes new IDs. */
@@ -59,6 +60,15 @@ freed_bytes(const struct homes_view *v, const char *node_id)
 	       min_u64(h->expected_bytes, demand_disk(v, node_id).free_bytes);
 }
 
+bool
+freed_is_settling(const struct homes_view *v, const char *node_id)
+{
+	const struct disk_history *h = history_of(v, node_id);
+
+	return h != NULL &&
+	       v->now.mono_ms < max_u64(h->settled_ms, h->until_ms);
+}
+
 static void
 follow(const struct homes_view *v, const char *node_id,
        const struct volume_report *r, struct disk_history *h)
@@ -73,6 +83,18 @@ follow(const struct homes_view *v, const char *node_id,
 		bytes += freed_size(v, &r->facts.v[i]);
 		count++;
 	}
+	state_each (struct point, p, v->state, OBJECT_POINT)
+		for (uint32_t i = 0; i < p->snapshots.count; i++) {
+			const struct snapshot *s = &p->snapshots.v[i];
+
+			if (!str_eq(s->node_id, node_id) ||
+			    !aside_takes_room(v, p, s))
+				continue;
+			bytes += data_size(v, s);
+			count++;
+		}
+	if (count < h->copy_count)
+		h->settled_ms = v->now.mono_ms + DELETION_NS / NS_PER_MS;
 	if (count < h->copy_count && bytes < h->copy_bytes) {
 		const uint64_t gone = h->copy_bytes - bytes;
 
@@ -98,7 +120,8 @@ freed_step(struct controllers *m, struct plan *p)
 			homes_report(&p->homes, n->head.id);
 		struct disk_history *h = history_of(&p->homes, n->head.id);
 
-		if (r == NULL || (h == NULL && r->facts.count == 0))
+		if (r == NULL ||
+		    (h == NULL && r->facts.count + r->paths.count == 0))
 			continue;
 		if (h == NULL) {
 			h = arena_alloc(&x->arena, sizeof(*h));

@@ -43,6 +43,7 @@ orders(struct homes_view *v, struct addressed_orders *to)
 {
 	take_orders(v, to);
 	fill_orders(v, to);
+	aside_orders(v, to);
 }
 
 static void

@@ -123,6 +123,17 @@ void take_orders(struct homes_view *v, struct addressed_orders *to);
 const struct why *take_hold(const struct state *state, const struct service *s,
 			    struct arena *a);
 
+/* ---- aside.c ------------------------------------------------------------- */
+
+/* Returns whether deleting s, a snapshot of p, frees room for volumes. */
+bool aside_takes_room(const struct homes_view *v, const struct point *p,
+		      const struct snapshot *s);
+/* Returns whether a node has yet to delete such files of p. */
+bool aside_is_left(const struct homes_view *v, const struct point *p);
+/* Returns whether it has changed p. */
+bool aside_forget_deleted(struct homes_view *v, const struct point *p);
+void aside_orders(struct homes_view *v, struct addressed_orders *to);
+
 /* ---- due.c --------------------------------------------------------------- */
 
 void due_points_step(struct controllers *m, struct plan *p);
@@ -187,8 +198,8 @@ const char *fill_aside(struct homes_view *v, const struct fill *f,
 struct room_need fill_need(const struct fill *f);
 /* Returns whether all copies are complete, and no other job has to go first. */
 bool fill_is_ready(struct homes_view *v, const struct fill *f);
-/* Returns whether f takes the snapshots of its point instead of copies. */
-bool fill_uses_up(const struct fill *f);
+/* Makes a return take the snapshots of its point instead of copies. */
+void fill_use_up(struct fill *f);
 void fill_fail(struct fill *f, const char *why);
 void fill_step(struct controllers *m, struct plan *p);
 void fill_orders(struct homes_view *v, struct addressed_orders *to);

@@ -514,18 +514,6 @@ plan_beside(struct planning *w, struct err *e)
 
 /* ---- disk space ---------------------------------------------------------- */
 
-/* A snapshot in a pool needs no room, and may be read-only. */
-static void
-use_up_point(struct planning *w)
-{
-	for (uint32_t i = 0; i < w->f->items.count; i++)
-		w->f->items.v[i].moves = w->f->items.v[i].from.size_bytes > 0;
-	warn(w, arena_printf(w->c->a,
-			     "The disk has no room for another copy, so the "
-			     "rollback uses up restore point %s.",
-			     w->name));
-}
-
 /* The fill has an item for each copied snapshot, in the same order. */
 static int
 plan_room(struct planning *w, struct err *e)
@@ -533,14 +521,26 @@ plan_room(struct planning *w, struct err *e)
 	const struct snapshots sized = data_sized(
 		&w->v, &w->copied,
 		w->stored != NULL ? DATA_IS_RESTORED : DATA_IS_COPIED);
+	const bool may_use_up = w->stored == NULL && !is_beside(w);
 	struct points doomed = { 0 };
 	const enum room room =
 		yield_judge_all(&w->v, fill_need(w->f), &sized, &doomed);
 
 	for (uint32_t i = 0; i < sized.count; i++)
 		w->f->items.v[i].from.size_bytes = sized.v[i].size_bytes;
-	if (room == ROOM_IS_MISSING && w->stored == NULL && !is_beside(w)) {
-		use_up_point(w);
+	if (room != ROOM_IS_FREE && may_use_up)
+		warn(w,
+		     arena_printf(
+			     w->c->a,
+			     room == ROOM_IS_MISSING
+				     ? "The disk has no room for another copy, "
+				       "so the rollback uses up restore point "
+				       "%s."
+				     : "Unless enough disk space becomes free, "
+				       "the rollback uses up restore point %s.",
+			     w->name));
+	if (room == ROOM_IS_MISSING && may_use_up) {
+		fill_use_up(w->f);
 		return 0;
 	}
 	if (room == ROOM_IS_FREE || room == ROOM_IS_MISSING)

@@ -467,7 +467,7 @@ has_left_nothing(const struct homes_view *v, const struct point *p)
 		    volume_report_work(r, p->head.id, s->id) != NULL)
 			return false;
 	}
-	return true;
+	return !aside_is_left(v, p);
 }
 
 /* A restored cluster has the points of its backup, but not their fills. */
@@ -489,6 +489,8 @@ maintain(struct plan *plan, const struct point *p)
 	struct homes_view *v = &plan->homes;
 	const int64_t until = p->head.updated_at + FAILED_KEPT_NS;
 
+	if (aside_forget_deleted(v, p))
+		return;
 	if (p->phase == POINT_TAKING)
 		advance(plan, p);
 	else if (has_lost_fill(v->state, p))

@@ -13,7 +13,6 @@
 
 /* ---- points that can give way -------------------------------------------- */
 
-/* The previous files of a bind mount are not swarm's to delete. */
 static uint64_t
 bytes_on(const struct homes_view *v, const struct point *p, const char *node_id)
 {
@@ -22,8 +21,10 @@ bytes_on(const struct homes_view *v, const struct point *p, const char *node_id)
 	for (uint32_t i = 0; i < p->snapshots.count; i++) {
 		const struct snapshot *s = &p->snapshots.v[i];
 
-		if (str_eq(s->node_id, node_id) && data_fact(v, s) != NULL &&
-		    demand_takes_room(v, node_id, s->name))
+		if (str_eq(s->node_id, node_id) &&
+		    (data_fact(v, s) != NULL
+			     ? demand_takes_room(v, node_id, s->name)
+			     : aside_takes_room(v, p, s)))
 			bytes += data_size(v, s);
 	}
 	return bytes;
@@ -37,6 +38,12 @@ is_expendable(struct homes_view *v, const struct point *p)
 	       !due_is_in_use(v->state, p);
 }
 
+static bool
+is_new(const struct homes_view *v, const struct point *p)
+{
+	return v->now.wall_ns < p->head.created_at + DEMAND_GRACE_NS;
+}
+
 enum rank { RANK_SUPERSEDED, RANK_AUTOMATIC, RANK_UNDO, RANK_STAYS };
 
 /* Only a point that undoes a restore has writes that no other copy ever had. */
@@ -48,11 +55,27 @@ rank_of(struct homes_view *v, const struct room_need *n, const struct point *p)
 		return RANK_STAYS;
 	if (due_is_automatic(p) && due_is_superseded(v, p))
 		return RANK_SUPERSEDED;
-	if (!str_eq(p->stack, n->stack) ||
-	    (n->is_failing &&
-	     v->now.wall_ns < p->head.created_at + DEMAND_GRACE_NS))
+	if (!str_eq(p->stack, n->stack) || (n->is_failing && is_new(v, p)))
 		return RANK_STAYS;
-	return due_is_automatic(p) ? RANK_AUTOMATIC : RANK_UNDO;
+	if (due_is_automatic(p))
+		return RANK_AUTOMATIC;
+	return is_new(v, p) && !n->displaces_new_undo ? RANK_STAYS : RANK_UNDO;
+}
+
+const char *
+yield_undo_advice(struct homes_view *v, const char *node_id)
+{
+	state_each (struct point, p, v->state, OBJECT_POINT)
+		if (p->gives_way && is_expendable(v, p) && is_new(v, p) &&
+		    bytes_on(v, p, node_id) > 0)
+			return arena_printf(
+				&v->arena,
+				"a new restore point has the only copy of the "
+				"data that a restore replaced; if you no "
+				"longer need it, run \"swarm stack point rm %s "
+				"%s\"",
+				p->stack, point_name(p, &v->arena));
+	return "";
 }
 
 static struct points
@@ -193,9 +216,11 @@ yield_threatens(struct homes_view *v, const struct point *p)
 		data_sized(v, &p->snapshots, DATA_IS_COPIED);
 	struct points doomed = { 0 };
 
-	(void)yield_judge_all(
-		v, (struct room_need){ .stack = p->stack, .is_lenient = true },
-		&next, &doomed); /* the points tell enough */
+	(void)yield_judge_all(v,
+			      (struct room_need){ .stack = p->stack,
+						  .displaces_new_undo = true,
+						  .is_lenient = true },
+			      &next, &doomed); /* the points tell enough */
 	for (uint32_t i = 0; i < doomed.count; i++)
 		if (str_eq(doomed.v[i]->head.id, p->head.id))
 			return true;
@@ -239,6 +264,7 @@ serve(struct turn *t, const struct room_need *n, int64_t since)
 		return ROOM_IS_COMING;
 	room = yield_judge(v, n, &doomed);
 	if (room == ROOM_IS_COMING ||
+	    (room == ROOM_IS_MISSING && freed_is_settling(v, n->node_id)) ||
 	    (room != ROOM_IS_FREE && demand_pending(v, n->node_id) > 0))
 		return ROOM_IS_COMING;
 	strings_add(&t->served, &v->arena, n->node_id);
@@ -300,6 +326,8 @@ static void
 serve_fill(struct turn *t, const struct fill *f)
 {
 	const char *why = serve_on_each(t, fill_need(f), NULL, f);
+	const struct point *p =
+		state_get(t->p->m->state, OBJECT_POINT, f->point_id);
 	struct fill *to;
 
 	if (why == NULL)
@@ -307,7 +335,11 @@ serve_fill(struct turn *t, const struct fill *f)
 	to = homes_edit(&t->p->homes, f);
 	to->awaits_room = false;
 	to->waits = NULL;
-	if (*why != '\0')
+	if (*why == '\0')
+		return;
+	if (p != NULL && !f->is_from_backup && str_eq(p->stack, f->stack))
+		fill_use_up(to);
+	else
 		fill_fail(to, why);
 }
 
@@ -319,7 +351,17 @@ waits_with(const struct backup_job *x, const struct backup_job *j)
 	       str_eq(x->room_node_id, j->room_node_id);
 }
 
-/* A backup always tries, because the sizes are only estimates. */
+static bool
+only_lacks_undo_room(struct homes_view *v, struct room_need n)
+{
+	struct points ignored = { 0 };
+
+	n.displaces_new_undo = true;
+	return yield_judge(v, &n, &ignored) == ROOM_COSTS_POINTS;
+}
+
+/* A backup tries even without room, because the sizes are only estimates. But
+ * it fails if its user can make room with one command. */
 static void
 serve_jobs(struct turn *t, const struct backup_job *j)
 {
@@ -329,13 +371,17 @@ serve_jobs(struct turn *t, const struct backup_job *j)
 	struct room_need n = { j->room_node_id,
 			       .stack = s != NULL ? s->usage.stack : NULL,
 			       .purpose = saves ? "a backup" : "a restore test",
+			       .displaces_new_undo = saves && !j->is_by_hand,
 			       .is_lenient = saves };
 	enum room room;
+	bool fails;
 
 	n.is_failing = !str_empty(n.stack) && yield_is_failing(v, n.stack);
 	state_each (struct backup_job, x, v->state, OBJECT_BACKUP_JOB)
 		n.bytes += waits_with(x, j) ? x->room_bytes : 0;
 	room = serve(t, &n, j->phase_at);
+	fails = room == ROOM_IS_MISSING &&
+		(!saves || (j->is_by_hand && only_lacks_undo_room(v, n)));
 	state_each (struct backup_job, x, v->state, OBJECT_BACKUP_JOB) {
 		struct backup_job *to;
 
@@ -343,7 +389,7 @@ serve_jobs(struct turn *t, const struct backup_job *j)
 			continue;
 		to = homes_edit(v, x);
 		to->awaits_room = false;
-		if (room == ROOM_IS_MISSING && !saves && str_empty(to->err))
+		if (fails && str_empty(to->err))
 			to->err =
 				arena_strdup(object_arena(to), refusal(v, &n));
 	}

@@ -6,7 +6,8 @@
  *  2. Then the automatic points that a newer one has superseded, oldest first.
  *  3. Then the last automatic points of the work's own stack, and the points
  *     that undo its restores. Such a point stays in the list, and says why its
- *     snapshots were deleted.
+ *     snapshots were deleted. In its first hour, a point that undoes a restore
+ *     only gives way to another restore, or to a backup that is almost overdue.
  *  4. Nothing is deleted for work that would not fit anyway, and a point that a
  *     user created is never deleted.
  */
@@ -25,6 +26,7 @@ struct room_need {
 	const char *source_id; /* of a point that it reads, or NULL */
 	/* The stack's version has failed, so its new points stay. */
 	bool is_failing;
+	bool displaces_new_undo;
 	bool is_urgent;	 /* it interrupts restore tests */
 	bool is_lenient; /* it may leave the disk nearly full */
 };
@@ -42,6 +44,9 @@ enum room yield_judge_all(struct homes_view *v, struct room_need like,
 			  struct points *ret_points);
 /* Returns whether the stack's next copy would displace p. */
 bool yield_threatens(struct homes_view *v, const struct point *p);
+/* Returns advice if a new point that undoes a restore has room on the node that
+ * other work may not take; otherwise "". */
+const char *yield_undo_advice(struct homes_view *v, const char *node_id);
 bool yield_is_failing(struct homes_view *v, const char *stack);
 /* Returns whether applications may soon fill the disk of the node's volumes. */
 bool yield_is_pressed(const struct homes_view *v, const char *node_id);
@@ -53,6 +58,8 @@ void yield_step(struct controllers *m, struct plan *p);
 void freed_step(struct controllers *m, struct plan *p);
 /* Returns the bytes that the node's last measurement may still show as used. */
 uint64_t freed_bytes(const struct homes_view *v, const char *node_id);
+/* Returns whether a deletion may still free room, whatever its size was. */
+bool freed_is_settling(const struct homes_view *v, const char *node_id);
 /* Returns the size of a copy, or else of its volume. */
 uint64_t freed_size(const struct homes_view *v, const struct volume_fact *f);
 void freed_fini(void *state);

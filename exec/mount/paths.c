@@ -72,11 +72,16 @@ ask_all(struct look *v, size_t count)
 	}
 }
 
+static dev_t
+device_of(const struct statx *st)
+{
+	return makedev(st->stx_dev_major, st->stx_dev_minor);
+}
+
 static bool
 is_shared(const char *mounts, const struct statx *st, struct arena *a)
 {
-	return volume_type_is_shared(mounts_type(
-		mounts, makedev(st->stx_dev_major, st->stx_dev_minor), a));
+	return volume_type_is_shared(mounts_type(mounts, device_of(st), a));
 }
 
 /* Returns NULL unless the path is a symbolic link. */
@@ -91,12 +96,14 @@ destination_of(const struct look *l, struct arena *a)
 }
 
 void
-paths_look(const struct strings *paths, struct arena *a,
+paths_look(const struct strings *paths, const char *volumes, struct arena *a,
 	   struct volume_report *ret)
 {
 	struct look *v = arena_array(a, paths->count + 1u, sizeof(*v));
+	struct stat disk = { 0 };
 	const char *mounts;
 
+	(void)stat(volumes, &disk); /* or no path is on that disk */
 	for (uint32_t i = 0; i < paths->count; i++)
 		v[i].path = str_or(paths->v[i], "");
 	for (uint32_t i = 0; i < paths->count; i += PATHS_PER_BATCH)
@@ -105,9 +112,12 @@ paths_look(const struct strings *paths, struct arena *a,
 	mounts = mounts_read(a);
 	for (uint32_t i = 0; i < paths->count; i++)
 		*array_push(&ret->paths, a) = (struct path_fact){
-			v[i].path, !v[i].answered || v[i].exists,
+			v[i].path,
+			!v[i].answered || v[i].exists,
 			!v[i].answered || is_shared(mounts, &v[i].st, a),
 			.leads_to = destination_of(&v[i], a),
+			.is_with_volumes = v[i].answered &&
+					   device_of(&v[i].st) == disk.st_dev,
 			.is_file = v[i].answered && v[i].exists &&
 				   !S_ISDIR(v[i].st.stx_mode)
 		};

@@ -10,9 +10,9 @@
 /*
  * Fills in ret->paths, in a. A path that does not answer within two seconds is
  * assumed to be on a file server. The thread that checks it keeps running, so
- * the process must exit without freeing a or paths.
+ * the process must exit without freeing a or paths. volumes is ROOT/volumes.
  */
-void paths_look(const struct strings *paths, struct arena *a,
-		struct volume_report *ret);
+void paths_look(const struct strings *paths, const char *volumes,
+		struct arena *a, struct volume_report *ret);
 
 #endif

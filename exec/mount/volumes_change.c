@@ -85,7 +85,7 @@ remove_past(struct change *c, struct err *e)
 	static const char *const all[] = { COPY_COMPLETE, COPY_SEAL,
 					   COPY_GUARD,	  COPY_CATALOG,
 					   COPY_MOUNTED,  COPY_FILLED,
-					   WATCH_SOCKET };
+					   WATCH_SOCKET,  COPY_STASH };
 	int r = mirror_forget(c->fd, e);
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(all); i++)
@@ -527,50 +527,119 @@ copies_open_incoming(const char *dir, const struct volume_order *o,
 	return open_target(dir, o, COPY_INCOMING, e);
 }
 
-/* The copy begins a lineage and a description of its own. */
-static int
-use_up(struct change *c, struct err *e)
+/* ---- snapshots that a fill takes ----------------------------------------- */
+
+static const char *
+snapshot_path(struct change *c)
 {
 	const struct volume_fact snapshot = {
 		c->o->role == COPY_FORMER ? COPY_FORMER : COPY_POINT,
 		.id = c->o->was_id, .epoch = c->o->was_epoch
 	};
+
+	return copies_path(c->dir, &snapshot, &c->arena);
+}
+
+static const char *
+filled_path(struct change *c)
+{
+	const struct volume_fact copy = { COPY_INCOMING, .id = c->o->id,
+					  .epoch = c->o->epoch,
+					  .move = c->o->move };
+
+	return copies_path(c->dir, &copy, &c->arena);
+}
+
+/* Moves all but the data and the stash into the directory to. */
+static int
+move_marks(const char *from, const char *to, struct arena *a, struct err *e)
+{
+	static const char *const stay[] = { ".", "..", "_data", COPY_STASH,
+					    COPY_COMPLETE };
+	DIR *dir = fs_open_dir(AT_FDCWD, from);
+	int r = dir == NULL ? failed(e, "read", from) : 0;
+	const struct dirent *d;
+
+	while (dir != NULL && r == 0 && (d = readdir(dir)) != NULL) {
+		bool stays = false;
+
+		for (size_t i = 0; i < ARRAY_LEN(stay); i++)
+			stays |= str_eq(d->d_name, stay[i]);
+		if (!stays &&
+		    renameat(dirfd(dir), d->d_name, AT_FDCWD,
+			     arena_printf(a, "%s/%s", to, d->d_name)) < 0)
+			r = failed(e, "change", from);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return r ?: fs_sync_dir(to, e) ?: fs_sync_dir(from, e);
+}
+
+/* The copy begins a lineage and a description of its own. Those of the snapshot
+ * are kept until the copy is live, in case the fill fails. */
+static int
+use_up(struct change *c, struct err *e)
+{
+	const char *stash = arena_printf(&c->arena, "%s/" COPY_STASH, c->path);
 	int r = 0;
 
 	if (!fs_exists(c->path))
-		r = rename_synced(c->dir,
-				  copies_path(c->dir, &snapshot, &c->arena),
-				  c->path, e);
+		r = rename_synced(c->dir, snapshot_path(c), c->path, e);
 	if (r < 0)
 		return r;
 	c->fd = open(c->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->fd < 0)
 		return failed(e, "open", c->path);
-	r = remove_past(c, e)
-		    ?: remove_marks(c->fd, c->path, LINEAGE_FILE, NULL, e);
-	r = r ?: manifest_remove(c->fd, e);
-	return r ?: remove_marks(c->fd, c->path, VOLUME_DESCRIPTION, NULL, e);
+	return fs_mkdir_at(c->fd, COPY_STASH, 0700, e)
+		       ?: move_marks(c->path, stash, &c->arena, e)
+				  ?: manifest_remove(c->fd, e);
 }
 
 int
 copies_open_filled(const char *dir, const struct volume_order *o, struct err *e)
 {
-	struct change c = { dir,
-			    o,
-			    { COPY_INCOMING, .id = o->id, .epoch = o->epoch,
-			      .move = o->move },
-			    .fd = -1 };
+	struct change c = { dir, o, .fd = -1 };
 	int r = check_order(o, e);
 
 	if (r < 0 || !o->last)
 		return r ?: open_target(dir, o, COPY_INCOMING, e);
-	c.path = copies_path(dir, &c.copy, &c.arena);
+	c.path = filled_path(&c);
 	r = use_up(&c, e);
 	if (r < 0)
 		fs_closep(&c.fd);
 	arena_fini(&c.arena);
 	return r < 0 ? r : c.fd;
 }
+
+static int
+return_snapshot(struct change *c, struct err *e)
+{
+	const char *path = filled_path(c);
+	const char *stash = arena_printf(&c->arena, "%s/" COPY_STASH, path);
+	const char *complete =
+		arena_printf(&c->arena, "%s/" COPY_COMPLETE, path);
+
+	if (!fs_exists(path))
+		return 0;
+	if (fs_exists(stash) && move_marks(stash, path, &c->arena, e) < 0)
+		return -EIO;
+	if (fs_remove_tree(stash, e) < 0 || fs_remove_tree(complete, e) < 0)
+		return -EIO;
+	return rename_synced(c->dir, path, snapshot_path(c), e);
+}
+
+int
+copies_return_snapshot(const char *dir, const struct volume_order *o,
+		       struct err *e)
+{
+	struct change c = { dir, o, .fd = -1 };
+	const int r = check_order(o, e) ?: return_snapshot(&c, e);
+
+	arena_fini(&c.arena);
+	return r;
+}
+
+/* ---- copies that are written --------------------------------------------- */
 
 int
 copies_complete(int fd, struct err *e)

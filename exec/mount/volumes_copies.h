@@ -32,6 +32,9 @@
 #define COPY_HERE "here" /* the peer of the catalog in a snapshot */
 #define COPY_FILLED "filled."
 #define COPY_MOUNTED "mounted"
+#define COPY_STASH                                                             \
+	"stash" /* the other files of a snapshot that a fill took              \
+		 */
 
 /* All results are in a. dir is ROOT/volumes. */
 
@@ -73,6 +76,9 @@ int copies_open_mirror(const char *dir, const struct volume_order *o,
  * the snapshot becomes the copy. */
 int copies_open_filled(const char *dir, const struct volume_order *o,
 		       struct err *e);
+/* Undoes that for a VOLUME_UNFILL, so that the copy is the snapshot again. */
+int copies_return_snapshot(const char *dir, const struct volume_order *o,
+			   struct err *e);
 /* Marks the incoming copy that fd refers to as complete. */
 int copies_complete(int fd, struct err *e);
 /* Seals the copy that fd refers to. */

@@ -96,7 +96,8 @@ replace_is_under_way(const struct state *s, const char *job_id)
 	const struct fill *f = state_get(s, OBJECT_FILL, job_id);
 
 	return (j != NULL && j->phase != BACKUP_ENDED) ||
-	       (f != NULL && f->phase < FILL_CLEANING);
+	       (f != NULL &&
+		f->phase < (fill_uses_up(f) ? FILL_ENDED : FILL_CLEANING));
 }
 
 void

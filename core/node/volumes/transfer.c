@@ -31,8 +31,9 @@ struct transfer {
 	bool last;		 /* the round is, or was, the last */
 	uint64_t began_ms, due_ms, shown_ms, failing_ms;
 	uint64_t differed_bytes;
-	bool pulls; /* it is an image */
-	int fills;  /* the verb of its job, if it is of a fill; or 0 */
+	bool pulls;	   /* it is an image */
+	int fills;	   /* the verb of its job, if it is of a fill; or 0 */
+	bool must_succeed; /* that job is repeated until it works */
 	bool wanted;
 };
 
@@ -130,6 +131,8 @@ fill(struct node *n, struct transfer *t, const struct volume_order *o)
 		t->work.ready = false;
 		t->work.err = t->work.reason = NULL;
 		t->fills = o->verb;
+		t->must_succeed = o->verb == VOLUME_SWAP ||
+				  (o->verb == VOLUME_UNFILL && o->last);
 	}
 	if (t->job != 0 || t->due_ms > n->now.mono_ms)
 		return;
@@ -141,7 +144,6 @@ fill(struct node *n, struct transfer *t, const struct volume_order *o)
 	t->job = j->id;
 }
 
-/* The stack waits for a swap, so that is tried until it works. */
 static void
 filled(struct node *n, struct transfer *t, const struct volume_result *r)
 {
@@ -151,7 +153,7 @@ filled(struct node *n, struct transfer *t, const struct volume_result *r)
 		t->work.err = arena_strdup(&t->arena, r->err);
 	t->work.reason =
 		t->work.ready ? NULL : reason_code((enum reason)r->reason);
-	t->due_ms = !t->work.ready && t->fills == VOLUME_SWAP
+	t->due_ms = !t->work.ready && t->must_succeed
 			    ? n->now.mono_ms + REFRESH_MS
 			    : UINT64_MAX;
 	volumes_doubt(n);

@@ -38,9 +38,11 @@
 	    NEEDS_MARK | NEEDS_JOB, .is_of_fill = true) \
 	ROW(VOLUME_SWAP, VERB_COPIES_ONCE, NONE, NEEDS_MARK, \
 	    .is_of_fill = true) \
-	ROW(VOLUME_UNFILL, VERB_COPIES_ONCE, NONE, NEEDS_MARK, \
-	    .is_of_fill = true) \
-	ROW(VOLUME_COMPARE, VERB_READS, FORMER | STANDBY, NEEDS_MARK)
+	ROW(VOLUME_UNFILL, VERB_COPIES_ONCE, NONE | FORMER | POINT, \
+	    NEEDS_MARK, .is_of_fill = true) \
+	ROW(VOLUME_COMPARE, VERB_READS, FORMER | STANDBY, NEEDS_MARK) \
+	ROW(VOLUME_DROP_ASIDE, VERB_COPIES_ONCE, NONE, NEEDS_MARK | NEEDS_JOB, \
+	    .is_of_fill = true)
 #define AS_ROW(verb, ...) [verb] = { .class = __VA_ARGS__ },
 #define AS_NAME(verb, ...) HAS_ROW_##verb,
 /* clang-format on */
@@ -360,4 +362,20 @@ struct volume_order
 order_unfill(struct copy_name incoming)
 {
 	return into(VOLUME_UNFILL, incoming);
+}
+
+struct volume_order
+order_return_snapshot(struct copy_name incoming, struct copy_name snapshot,
+		      const char *path)
+{
+	struct volume_order x = order_fill(incoming, snapshot, path, true);
+
+	x.verb = VOLUME_UNFILL;
+	return x;
+}
+
+struct volume_order
+order_drop_aside(struct copy_name aside)
+{
+	return into(VOLUME_DROP_ASIDE, aside);
 }

@@ -124,5 +124,14 @@ struct volume_order order_fill(struct copy_name incoming,
 /* The replaced folder is moved to the path aside. */
 struct volume_order order_swap(struct copy_name incoming, const char *aside);
 struct volume_order order_unfill(struct copy_name incoming);
+/* Undoes an order_fill() that has used up its snapshot. */
+struct volume_order order_return_snapshot(struct copy_name incoming,
+					  struct copy_name snapshot,
+					  const char *path);
+/* The name is the path, which ends with ASIDE_INFIX and part of a fill's ID. */
+struct volume_order order_drop_aside(struct copy_name aside);
+
+#define ASIDE_INFIX ".former-"
+#define ASIDE_ID_LEN 8
 
 #endif

@@ -17,10 +17,12 @@ static const char *const role_words[] = { NULL,	    "live",    "incoming",
 static const struct enum_names copy_role_names = { role_words,
 						   ARRAY_LEN(role_words), 0 };
 static const char *const verb_words[] = {
-	NULL,	   "make",  "mark",   "retire", "revive",  "drop",    "guard",
-	"unguard", "seal",  "unseal", "offer",	"receive", "pull",    "keep",
-	"standby", "still", "fill",   "swap",	"unfill",  "compare",
+	NULL,	  "make",    "mark",	   "retire", "revive", "drop",
+	"guard",  "unguard", "seal",	   "unseal", "offer",  "receive",
+	"pull",	  "keep",    "standby",	   "still",  "fill",   "swap",
+	"unfill", "compare", "drop-aside",
 };
+_Static_assert(ARRAY_LEN(verb_words) == VOLUME_VERBS, "a verb has no word");
 static const struct enum_names volume_verb_names = { verb_words,
 						     ARRAY_LEN(verb_words), 0 };
 
@@ -60,6 +62,7 @@ LOCAL_TYPE(path_fact, "PathFact",
 	STRING(path, "Path", 1, 0),
 	BOOL(exists, "Exists", 2, 0),
 	BOOL(is_file, "File", 25, OMIT),
+	BOOL(is_with_volumes, "WithVolumes", 77, OMIT),
 	STRING(leads_to, "LeadsTo", 75, OMIT),
 	BOOL(is_empty, "Empty", 70, 0),
 	STRING(lineage, "Lineage", 71, 0),

@@ -74,6 +74,7 @@ struct path_fact {
 	bool exists;
 	bool shared;	      /* it is on a file system that hosts share */
 	bool is_file;	      /* not a directory */
+	bool is_with_volumes; /* it is on the file system of the volumes */
 	const char *leads_to; /* if it is a symbolic link */
 	bool is_empty;
 	const char *writer; /* another program's container may write to it */
@@ -185,8 +186,9 @@ enum volume_verb {
 	 */
 	VOLUME_FILL, /* create an incoming copy, or a folder next to the path */
 	VOLUME_SWAP, /* replace the path with that folder */
-	VOLUME_UNFILL,	/* delete that folder */
-	VOLUME_COMPARE, /* compare a copy with its successor on peer */
+	VOLUME_UNFILL,	   /* delete that folder, or return the snapshot */
+	VOLUME_COMPARE,	   /* compare a copy with its successor on peer */
+	VOLUME_DROP_ASIDE, /* delete a folder that a SWAP has moved aside */
 	VOLUME_VERBS
 };
 
@@ -208,8 +210,8 @@ struct volume_order {
 	const char *peer, *addr; /* a node's ID; RECEIVE: its "ip:port" */
 	/* RECEIVE: the source is sealed. KEEP: its tasks would wait for it.
 	 * RETIRE: a restore has filled the incoming copy, but not marked it.
-	 * FILL: the snapshot itself becomes the copy. STILL: it waits until no
-	 * container has the source. */
+	 * FILL: the snapshot itself becomes the copy. UNFILL: that is undone.
+	 * STILL: it waits until no container has the source. */
 	bool last;
 	/* KEEP: the service. PULL: X-Registry-Auth. FILL: the path of a
 	 * snapshot without a role. SWAP: the path for the folder that gives

@@ -18,6 +18,7 @@
 
 #include "core/base/str.h"
 #include "core/model/reason/reason.h"
+#include "core/protocol/volume/verbs.h"
 #include "exec/copier/copier.h"
 #include "exec/mount/folders.h"
 #include "exec/mount/manifest.h"
@@ -74,20 +75,34 @@ check_files(const char *path, struct err *e)
 						   path));
 }
 
+static struct volume_fact
+snapshot_of(const struct volume_order *o)
+{
+	return (struct volume_fact){ o->role, .id = o->was_id,
+				     .epoch = o->was_epoch, .move = o->move };
+}
+
+static const char *
+snapshot_data(const struct filling *f)
+{
+	const struct volume_fact named = snapshot_of(f->o);
+
+	return f->o->role == 0
+		       ? str_or(f->o->text, "")
+		       : arena_printf(f->a, "%s/_data",
+				      copies_path(f->dir, &named, f->a));
+}
+
 static int
 open_snapshot(const struct filling *f, struct err *e)
 {
 	const struct volume_order *o = f->o;
-	const struct volume_fact named = { o->role, .id = o->was_id,
-					   .epoch = o->was_epoch,
-					   .move = o->move };
-	const char *path = str_or(o->text, "");
+	const struct volume_fact named = snapshot_of(o);
+	const char *path = snapshot_data(f);
 	struct volume_fact is;
 	int fd;
 
 	if (o->role != 0) {
-		path = arena_printf(f->a, "%s/_data",
-				    copies_path(f->dir, &named, f->a));
 		if (!id_valid(str_or(o->was_id, "")) ||
 		    !copies_read(f->dir, copies_path("", &named, f->a) + 1,
 				 f->a, &is) ||
@@ -269,18 +284,53 @@ swap_folder(struct filling *f, struct err *e)
 	return fs_sync_dir(f->parent, e) ?: fs_remove_tree(f->beside, e);
 }
 
+/* Files that were moved out of the snapshot are moved back. */
+static int
+unfill_folder(struct filling *f, struct err *e)
+{
+	const char *to = snapshot_data(f);
+
+	if (!order_is_valid(f->o))
+		return err_set(e, -EINVAL, "the leader's order is invalid");
+	if (f->o->last && is_filled(f, f->data) && !fs_exists(to)) {
+		if (renameat2(AT_FDCWD, f->data, AT_FDCWD, to,
+			      RENAME_NOREPLACE) < 0)
+			return cannot(e, "move the snapshot back to", to);
+		if (fs_sync_dir(f->beside, e) < 0)
+			return -EIO;
+	}
+	return fs_remove_tree(f->beside, e);
+}
+
+/* The leader may only delete a folder that a swap could have created. */
+static int
+drop_aside(const char *path, struct err *e)
+{
+	const size_t len = strlen(path),
+		     tail = strlen(ASIDE_INFIX) + ASIDE_ID_LEN;
+
+	if (len <= tail || !str_starts(path + len - tail, ASIDE_INFIX) ||
+	    strchr(path + len - tail, '/') != NULL)
+		return err_set(e, -EINVAL, "the leader's order is invalid");
+	return fs_remove_tree(path, e);
+}
+
 int
 volume_fill(const char *dir, const struct volume_job *job, struct arena *a,
 	    struct err *e)
 {
 	struct filling f = { dir, job, job->orders.all.v, .a = a };
 
+	if (f.o->verb == VOLUME_DROP_ASIDE)
+		return drop_aside(str_or(f.o->name, ""), e);
 	if (!str_starts(str_or(f.o->name, ""), "/"))
-		return fill_volume(&f, e);
+		return f.o->verb == VOLUME_UNFILL
+			       ? copies_return_snapshot(dir, f.o, e)
+			       : fill_volume(&f, e);
 	if (locate(&f, e) < 0)
 		return -EINVAL;
 	if (f.o->verb == VOLUME_UNFILL)
-		return fs_remove_tree(f.beside, e);
+		return unfill_folder(&f, e);
 	return f.o->verb == VOLUME_FILL ? fill_folder(&f, e)
 					: swap_folder(&f, e);
 }

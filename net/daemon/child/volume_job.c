@@ -105,7 +105,7 @@ work(char **argv, const struct volume_job *job, struct arena *a,
 		ret->disk_failed = volumes_probe_write(dir, e) < 0;
 		return ret->disk_failed ? -EIO : 0;
 	case JOB_PATHS:
-		paths_look(&job->orders.paths, a, &ret->report);
+		paths_look(&job->orders.paths, dir, a, &ret->report);
 		folders_follow(dirname(arena_strdup(a, dir)), &job->orders, a,
 			       &ret->report);
 		return 0;

@@ -1,4 +1,5 @@
 """One command restores an application, or one of its files."""
+import glob
 import os
 import signal
 
@@ -148,6 +149,14 @@ def test_a_bind_mount_returns_and_its_files_are_kept():
         is_tidy(c)
         s.m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split())
         s.expect("damaged")
+
+        mounted, _ = glob.glob(folder + ".former-*")
+        s.m.swarm("service", "create", "--name", "reader", "--mount", f"type=bind,source={mounted},target=/d,readonly",
+                  "swarm/whoami")
+        s.m.swarm("stack", "point", "rm", "shop", *s.points())
+        wait_for("only the files that a service mounts are left", lambda: glob.glob(folder + ".former-*") == [mounted])
+        wait_for("the restore points are gone", lambda: s.points() == [])
+        same(os.listdir(mounted), ["f"])
 
 
 @long

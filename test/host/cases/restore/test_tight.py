@@ -1,12 +1,14 @@
 """A database of 25 GB on a server of 80 GB with ext4, at a hundredth of that size. The disk
 has room for the data and for one copy. No setting is changed."""
 import contextlib
+import glob
 import os
 
 import backups
 from cluster import Cluster
+from data import IMAGE
 from disk import Disk
-from node import check, check_in, long, wait_for
+from node import Background, check, check_in, long, wait_for
 from shop import QUICK, Shop, service
 
 DATA_BYTES = 250_000_000
@@ -45,8 +47,18 @@ def server():
         yield s
 
 
-def backup(m, *words):
-    return m.swarm("backup", *words, stderr=True, timeout=RESTIC_S)
+def backup(m, *words, **kw):
+    return m.swarm("backup", *words, stderr=True, timeout=RESTIC_S, **kw)
+
+
+def give_up_undo(s, said):
+    """Neither a backup nor a deployment deletes the new point that undoes a restore."""
+    undo = said.split("To undo this: swarm ")[1].splitlines()[0].split()[-2]
+    command = f"swarm stack point rm shop {undo}"
+    check_in(command, backup(s.m, "create", ok=False))
+    check_in(command, s.m.swarm("service", "update", "--env-add", "NEW=1", "shop_web", ok=False))
+    check(undo in usable(s), s.points("Status"))
+    s.m.swarm(*command.split()[1:])
 
 
 def status(s):
@@ -97,6 +109,7 @@ def test_it_lives_through_deployments_backups_restore_tests_and_a_restore():
         check_in("uses up restore point", said)
         holds(s, "later", 5)
 
+        give_up_undo(s, said)
         backup(m, "create")
         s.version(6)
         status(s)
@@ -122,6 +135,40 @@ def test_a_broken_release_and_a_rollback_with_data_need_no_third_copy():
         mine = [s.point()]
         check_in("swarm stack point rm", s.version(6, ok=False))
         check(usable(s) == mine, "the user's restore point was deleted")
+
+
+@long
+def test_a_rejected_rollback_returns_the_snapshots_that_it_has_moved():
+    """A rival takes the port of the old version while the rollback waits for web to stop."""
+    with server() as s:
+        m, folder = s.m, s.c.dir + "/site"
+        os.mkdir(folder)
+
+        def deploy(version, **more):
+            s.deploy({"db": service(0, "rows:/d"), "web": service(version, folder + ":/d") | more}, "--accept", "data")
+
+        def roll_back(has_rival):
+            with Background(m, "stack", "rollback", "--with-data", "--to", "2.1", "shop") as back:
+                back.says("uses up restore point")
+                wait_for("db has stopped", lambda: m.live("shop_db") == [])
+                if has_rival:
+                    m.swarm("service", "create", "--name", "rival", "--replicas", "0", "--publish", "8080:80", IMAGE)
+                with open(folder + "/quit", "w"):
+                    pass
+                wait_for("the rollback has ended", back.has_ended, 120)
+                check(back.process.returncode == int(has_rival), back.text())
+                return back.text()
+
+        deploy(1, ports=["8080:80"])
+        s.write("first")
+        deploy(2, entrypoint=["sh", "-c", "until rm /d/quit; do sleep 0.2; done"], stop_grace_period="10m")
+        s.write("later")
+        check_in("8080", roll_back(has_rival=True))
+        m.swarm("service", "rm", "rival")
+        s.expect("later")
+        check(usable(s) == ["2.1"], s.points("Status"))
+        roll_back(has_rival=False)
+        holds(s, "first", 1)
 
 
 @long
@@ -153,5 +200,14 @@ def test_a_bind_mount_is_restored_without_a_third_copy():
         s.write("later")
         said = backup(m, "restore", "shop")
         holds(s, "first", 3)
-        m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split())
+        said = m.swarm(*said.split("To undo this: swarm ")[1].splitlines()[0].split(), stderr=True)
         holds(s, "later", 3)
+        [aside] = glob.glob(folder + ".former-*")
+
+        backup(m, "restore", "shop")
+        holds(s, "first", 3)
+        check(not os.path.exists(aside), "the older files did not give way")
+        said = backup(m, "restore", "shop")
+        give_up_undo(s, said)
+        backup(m, "create")
+        check(glob.glob(folder + ".former-*") == [], "the previous files were kept")

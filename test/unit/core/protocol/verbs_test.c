@@ -33,8 +33,9 @@ static const char *const applies[VOLUME_VERBS + 1] = {
 	[VOLUME_STILL] =   "xx.....x",
 	[VOLUME_FILL] =    "x.xx...x",
 	[VOLUME_SWAP] =    "x.......",
-	[VOLUME_UNFILL] =  "x.......",
+	[VOLUME_UNFILL] =  "x..x...x",
 	[VOLUME_COMPARE] = "...x.x..",
+	[VOLUME_DROP_ASIDE] = "x.......",
 	[VOLUME_VERBS] =   "........", /* of a later release */
 	/* clang-format on */
 };
