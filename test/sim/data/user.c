@@ -7,6 +7,7 @@
 
 #include "core/api/problems/problems.h"
 #include "core/base/str.h"
+#include "core/manager/homes/alias.h"
 #include "core/manager/homes/source.h"
 #include "core/model/lineage.h"
 #include "core/model/naming.h"
@@ -531,7 +532,8 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	bool of_node = advice == NULL &&
 		       strstr(str_or(error, ""), "\"swarm node rm ") != NULL;
 	struct command c = { w, .st = node_state(admin_leader(w)->node) };
-	char verb[16] = "", name[32] = "", on[32] = "";
+	char verb[16] = "", word[32] = "", on[32] = "";
+	const char *name;
 
 	if ((advice == NULL && !of_job && !of_node) ||
 	    w->us < w->data->advice_us + ADVICE_US)
@@ -541,8 +543,9 @@ user_follow_advice(struct world *w, const struct service *s, const char *error)
 	else if (of_node)
 		abandon_lost(&c);
 	else if (sscanf(advice, "\"swarm volume %15s %31[^ \"] --on %31[^\"]",
-			verb, name, on) == 2)
+			verb, word, on) == 2)
 		(void)sscanf(advice, "\"swarm volume move %*s %31[^\"]", on);
+	name = alias_resolve(c.st, word, &c.arena);
 	if (str_eq(verb, "abandon") &&
 	    (has_lost(&c, name, on) || strstr(error, "constraints") != NULL)) {
 		send_about(&c, OP_VOLUME_ABANDON, name, on);
