@@ -127,7 +127,9 @@ def test_a_broken_release_and_a_rollback_with_data_need_no_third_copy():
         wait_for_warning(s)
         check_in("uses up restore point 1.1", s.back())
         holds(s, "first", 1)
-        s.version(4, start="exit 1", ok=False)
+        check_in("swarm stack point rm shop 3.1", s.version(4, ok=False))
+        s.m.swarm("stack", "point", "rm", "shop", "3.1")
+        check_in("exit", s.version(4, start="exit 1", ok=False))
         s.version(5)
         status(s)
 
