@@ -15,7 +15,7 @@ import mock_registry
 import routes
 from cluster import NET, Cluster, die_with_parent, port_open, run
 from net import Ear
-from node import wait_for
+from node import Failed, wait_for
 from odd_registry import Odd
 
 HERE = NET + "254"
@@ -122,6 +122,16 @@ class Pebble:
 
     def issued(self):
         return self.log().count("Issued certificate serial")
+
+    def renew_in_vain(self, swarm, name):
+        """Renews until a validation fails, because a reused authorization needs none. Returns
+        the number of certificates that were issued before that."""
+        for _ in range(4):
+            issued = self.issued()
+            swarm("cert", "renew", name, ok=None)
+            if self.issued() == issued:
+                return issued
+        raise Failed(f"each renewal of {name} succeeds")
 
     def root(self):
         opener = urllib.request.build_opener(

@@ -115,8 +115,10 @@ def test_each_failure_has_its_cause_and_no_route_is_needed():
         m.swarm("problems")
         wait_for("the proxy has gone", lambda: not routes.proxy_of(m))
         m.create("--name", "own", "-p", "80:80", "swarm/whoami")
-        fails("service own publishes port 80", "it expires at")
         check(ca.issued() == 1, ca.issued())
+        ca.renew_in_vain(m.swarm, HOST)
+        for text in "service own publishes port 80", "it expires at":
+            check_in(text, m.swarm("problems", ok=False))
 
 
 def edge(origin):

@@ -210,7 +210,7 @@ def the_ca_hangs(s):
 @fault(OUTSIDE, "cert-not-renewed.*10.9.0.99", "cert renew", lapse_s=120)
 def the_name_points_elsewhere(s):
     s.zone.records[NAME, acme.A] = NET + "99"
-    s.swarm("cert", "renew", "--detach", NAME)
+    s.ca.renew_in_vain(s.swarm, NAME)
     yield None
     s.zone.records[NAME, acme.A] = silence.ADDRESS
     s.swarm("cert", "renew", NAME)

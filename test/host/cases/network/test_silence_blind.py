@@ -310,7 +310,7 @@ def a_lifecycle_rule_empties_the_bucket(s):
 def the_provider_closes_port_80(s):
     """The provider's firewall blocks port 80, so the CA cannot validate the name."""
     with switch_drops(s.c.hosts, "tcp sport 80"):
-        s.swarm("cert", "renew", "--detach", NAME)
+        s.ca.renew_in_vain(s.swarm, NAME)
         yield None
     s.swarm("cert", "renew", NAME)
 
