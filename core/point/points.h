@@ -175,7 +175,7 @@ struct snapshots recreated_present(struct homes_view *v, const struct point *p,
  * has created it again, or NULL. */
 const struct point *recreated_point(struct homes_view *v, const char *stack);
 
-/* ---- fill.c -------------------------------------------------------------- */
+/* ---- fill.c, fill_orders.c ----------------------------------------------- */
 
 /* Returns the fill of the stack that has not ended, or NULL. */
 const struct fill *fill_of(const struct state *s, const char *stack);
