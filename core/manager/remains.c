@@ -54,7 +54,8 @@ remains_data(const struct state *s, const struct stack_entry *e)
 		const struct stack_change *x = &e->changes.v[i];
 
 		if (str_eq(x->type, object_type_name(OBJECT_VOLUME)))
-			most = max_u64(most, data_of_volume(s, x->name));
+			most = (enum remains_data)max_u64(
+				most, data_of_volume(s, x->name));
 	}
 	return most;
 }

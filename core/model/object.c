@@ -152,7 +152,8 @@ NAME_OF(load, load_record, name)
 	ROW(LOAD, "load", &load_record_type, .name = name_of_load,	\
 	    .indexed = true, .is_incidental = true)
 
-#define TRAITS(type, ...) [OBJECT_##type] = { __VA_ARGS__ },
+#define TRAITS(type, text, ...) \
+	[OBJECT_##type] = { text, .table = __VA_ARGS__ },
 #define WORD(type, word, ...) [OBJECT_##type] = word,
 /* clang-format on */
 
