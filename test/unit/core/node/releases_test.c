@@ -186,6 +186,8 @@ static const char *const unmarked[] = {
 	"Stack.Bundles", "StackBundle.Secret", "StackBundle.Path",
 	"StackBundle.IsFile", "StackBundle.Added", "Change.Path",
 	"Change.Refreshed",
+	/* Without it, the previous files of a bind mount never give way. */
+	"PathFact.WithVolumes",
 	/* They are only in a response, and an older client skips them. */
 	"StackEntry.Event", "StackEntry.RollbackTo",
 	"",
@@ -220,8 +222,9 @@ static const char *const frozen_words[] = {
 	"ingress host",
 	"json slack ntfy google-chat discord teams",
 	"live incoming former deleted standby still point",
+	/* The gate of drop-aside is Point.GivesWay. */
 	("make mark retire revive drop guard unguard seal unseal offer "
-	 "receive pull keep standby still fill swap unfill compare"),
+	 "receive pull keep standby still fill swap unfill compare drop-aside"),
 	"move empty abandon promote failover restore",
 	"nearly full full",
 	("new allocated pending assigned accepted preparing ready starting "
