@@ -192,10 +192,10 @@ due_at(struct homes_view *v, const struct backup_series *s)
 	if (s->scheduled_at == 0)
 		return BACKUP_NEVER;
 	next = due_next(p.schedule, tried);
-	return next < retry || p.mode == BACKUP_STOP ||
-			       reason_is(s->reason, REASON_CANCELLED)
-		       ? next
-		       : retry;
+	if (next < retry || p.mode == BACKUP_STOP ||
+	    reason_is(s->reason, REASON_CANCELLED))
+		retry = next;
+	return demand_defer(v, s->usage.stack, p.schedule, retry);
 }
 
 /* ---- new jobs ------------------------------------------------------------ */

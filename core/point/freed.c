@@ -13,7 +13,7 @@ struct disk_history {
 	uint64_t copy_bytes, free_bytes; /* at the last step */
 	uint64_t expected_bytes;	 /* will be free */
 	uint64_t until_ms;
-	uint64_t settled_ms; /* when the last deletion is surely measured */
+	uint64_t settled_ms; /* DELETION_NS after the last deletion */
 };
 
 /* A restore test gives its volumes new IDs. */
@@ -65,8 +65,7 @@ freed_is_settling(const struct homes_view *v, const char *node_id)
 {
 	const struct disk_history *h = history_of(v, node_id);
 
-	return h != NULL &&
-	       v->now.mono_ms < max_u64(h->settled_ms, h->until_ms);
+	return h != NULL && v->now.mono_ms < h->settled_ms;
 }
 
 static void

@@ -141,36 +141,42 @@ def test_a_broken_release_and_a_rollback_with_data_need_no_third_copy():
 
 @long
 def test_a_rejected_rollback_returns_the_snapshots_that_it_has_moved():
-    """A rival takes the port of the old version while the rollback waits for web to stop."""
+    """A rival takes the port of the other version while the rollback waits for web to stop."""
     with server() as s:
         m, folder = s.m, s.c.dir + "/site"
         os.mkdir(folder)
 
-        def deploy(version, **more):
-            s.deploy({"db": service(0, "rows:/d"), "web": service(version, folder + ":/d") | more}, "--accept", "data")
+        def deploy(port):
+            script = f"trap 'while [ -e /d/slow ]; do sleep 0.2; done; exit' TERM; while :; do sleep 0.2; done # {port}"
+            web = service(0, folder + ":/d", ports=[f"{port}:80"], stop_grace_period="10m", entrypoint=["sh", "-c", script])
+            s.deploy({"db": service(0, "rows:/d"), "web": web}, "--accept", "data")
 
-        def roll_back(has_rival):
-            with Background(m, "stack", "rollback", "--with-data", "--to", "2.1", "shop") as back:
+        def roll_back(point, taken_port=None):
+            s.sh("shop_web", ": >/d/slow")
+            with Background(m, "stack", "rollback", "--with-data", "--to", point, "shop") as back:
                 back.says("uses up restore point")
                 wait_for("db has stopped", lambda: m.live("shop_db") == [])
-                if has_rival:
-                    m.swarm("service", "create", "--name", "rival", "--replicas", "0", "--publish", "8080:80", IMAGE)
-                with open(folder + "/quit", "w"):
-                    pass
+                if taken_port:
+                    m.swarm("service", "create", "--name", "rival", "--replicas", "0", "-p", f"{taken_port}:80", IMAGE)
+                os.remove(folder + "/slow")
                 wait_for("the rollback has ended", back.has_ended, 120)
-                check(back.process.returncode == int(has_rival), back.text())
+                check(back.process.returncode == bool(taken_port), back.text())
                 return back.text()
 
-        deploy(1, ports=["8080:80"])
+        def succeeds_after_a_rejection(point, port, before, after):
+            check_in(str(port), roll_back(point, port))
+            m.swarm("service", "rm", "rival")
+            s.expect(before)
+            check(usable(s) == [point], s.points("Status"))
+            roll_back(point)
+            holds(s, after, None)
+
+        deploy(8080)
         s.write("first")
-        deploy(2, entrypoint=["sh", "-c", "until rm /d/quit; do sleep 0.2; done"], stop_grace_period="10m")
+        deploy(8081)
         s.write("later")
-        check_in("8080", roll_back(has_rival=True))
-        m.swarm("service", "rm", "rival")
-        s.expect("later")
-        check(usable(s) == ["2.1"], s.points("Status"))
-        roll_back(has_rival=False)
-        holds(s, "first", 1)
+        succeeds_after_a_rejection("2.1", 8080, "later", "first")
+        succeeds_after_a_rejection("3.1", 8081, "first", "later")  # a previous primary copy
 
 
 @long

@@ -199,6 +199,29 @@ T(a_schedule_leaves_a_new_point_alone_but_does_not_become_overdue)
 	homes_view_end(&v, NULL);
 }
 
+T(neither_a_manual_backup_nor_its_retry_displaces_a_new_undo_point)
+{
+	owned(server_close) struct server x;
+	int64_t good_at;
+
+	server_open(&x, 25 * GB);
+	work(&x, DEPLOY, SHOP("2"));
+	work(&x, "POST /stacks/shop/restore?to=1.2", NULL);
+	EQ_STR(usable(&x), "1.1 2.1 ");
+	ct_wait_ms(&x.s.c, 900000); /* no deletion is pending any more */
+	good_at = series(&x)->good_at;
+	work(&x, "POST /backups/jobs", SAVE);
+	OK(strstr(str_or(series(&x)->err, ""), "point rm shop 2.1") != NULL);
+	for (int i = 0; i < 5; i++)
+		run(&x);
+	EQ_STR(usable(&x), "1.1 2.1 ");
+	EQ(series(&x)->good_at, good_at);
+	ct_wait_ms(&x.s.c, DEMAND_GRACE_NS / NS_PER_MS);
+	run(&x);
+	OK(series(&x)->good_at > good_at);
+	EQ_STR(usable(&x), "1.1 ");
+}
+
 /* Returns the rollback that has not ended, or NULL. */
 static const struct fill *
 rollback(const struct server *x)
