@@ -52,6 +52,10 @@ int confine_calls_but_network(struct err *e);
  * snapshots. */
 int confine_calls_but_devices(struct err *e);
 
+/* Makes fallocate(2) unsupported for this process and the programs that it
+ * starts, so that they take disk space only as fast as they write. */
+int confine_to_written_space(struct err *e);
+
 /*
  * For a process without privileges: from now on it can only compute, and use
  * the descriptors that it has or is sent. No path exists for it. Fails if the

@@ -248,13 +248,10 @@ write_program(struct program *p, enum allowed allowed)
 }
 
 static int
-filter_calls(enum allowed allowed, struct err *e)
+install(struct program *p, struct err *e)
 {
-	struct program p = { .count = 0 };
-	struct sock_fprog prog = { .filter = p.ops };
+	const struct sock_fprog prog = { .len = p->count, .filter = p->ops };
 
-	write_program(&p, allowed);
-	prog.len = p.count;
 	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &prog, 0, 0) == 0)
 		return 0;
 	/* The kernel does not support seccomp filters: rely on the other
@@ -264,6 +261,15 @@ filter_calls(enum allowed allowed, struct err *e)
 	return err_set(e, -errno,
 		       "cannot filter the calls of a helper process: %s",
 		       strerror(errno));
+}
+
+static int
+filter_calls(enum allowed allowed, struct err *e)
+{
+	struct program p = { .count = 0 };
+
+	write_program(&p, allowed);
+	return install(&p, e);
 }
 
 int
@@ -282,6 +288,22 @@ int
 confine_calls_but_devices(struct err *e)
 {
 	return filter_calls(DEVICES, e);
+}
+
+int
+confine_to_written_space(struct err *e)
+{
+	struct program p = { .count = 0 };
+
+	load(&p, offsetof(struct seccomp_data, arch));
+	if_equal(&p, NATIVE, 0, 3);
+	load(&p, offsetof(struct seccomp_data, nr));
+	if_equal(&p, SYS_fallocate, 0, 1);
+	give(&p, SECCOMP_RET_ERRNO | EOPNOTSUPP);
+	give(&p, SECCOMP_RET_ALLOW);
+	/* If this fails, so does the filter. */
+	(void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+	return install(&p, e);
 }
 
 /* ---- a list of allowed system calls -------------------------------------- */

@@ -21,6 +21,7 @@
 #define READ_BYTES 65536
 #define TICK_MS 1000
 #define LOOK_MS 50
+#define LOOK_FILLING_MS 5
 /* restic would wait for a dead file server for ever. */
 #define STALL_MS 1800000
 #define ROOM_MIN (UINT64_C(128) << 20) /* or a tenth of a small disk */
@@ -45,6 +46,7 @@ struct watch {
 	uint64_t done_bytes, read_bytes;
 	uint64_t ticked_ms, moved_ms;
 	uint64_t errors;
+	bool lacks_room; /* it may return as soon as restic has ended */
 };
 
 void
@@ -157,13 +159,15 @@ tick(struct watch *w)
 }
 
 static bool
-fail_for_room(const struct watch *w)
+fail_for_room(struct watch *w)
 {
 	struct statvfs s;
 
-	return w->fills != NULL && statvfs(w->fills, &s) == 0 &&
-	       s.f_bfree * s.f_frsize <
-		       min_u64(ROOM_MIN, s.f_blocks * s.f_frsize / 10);
+	w->lacks_room |=
+		w->fills != NULL && statvfs(w->fills, &s) == 0 &&
+		s.f_bfree * s.f_frsize <
+			min_u64(ROOM_MIN, s.f_blocks * s.f_frsize / 10);
+	return w->lacks_room;
 }
 
 static bool
@@ -178,7 +182,8 @@ follow(struct watch *w)
 {
 	w->ticked_ms = w->moved_ms = clock_mono_ms();
 	while (w->pipes[0].fd >= 0 || w->pipes[1].fd >= 0) {
-		int ready = poll(w->pipes, ARRAY_LEN(w->pipes), LOOK_MS);
+		int ready = poll(w->pipes, ARRAY_LEN(w->pipes),
+				 w->fills != NULL ? LOOK_FILLING_MS : LOOK_MS);
 
 		for (int i = 0; i < 2 && ready > 0; i++)
 			if (w->pipes[i].revents != 0)

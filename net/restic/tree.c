@@ -7,6 +7,7 @@
 
 #include "core/base/str.h"
 #include "core/protocol/volume/volume_report.h"
+#include "exec/os/confine.h"
 #include "exec/os/fs.h"
 #include "net/restic/run.h"
 
@@ -41,6 +42,10 @@ restic_run_restore(struct restic *r, struct restic_call c, struct err *e)
 {
 	const char *name = "security.selinux";
 
+	/* restic would allocate a large file at once, and fill the disk before
+	 * it can be stopped. It does without that where it is unsupported. */
+	if (confine_to_written_space(e) < 0)
+		return -EIO;
 	if (r->version < EXCLUDES_SINCE)
 		return restic_run(r, &c, e);
 	for (;;) {

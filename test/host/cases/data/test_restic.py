@@ -399,7 +399,8 @@ def test_restores_by_time_by_name_and_after_a_removal():
         check_in("exists", m.swarm(*restore, "--as", "by-id", ok=False))
         check_in("the oldest is " + first, m.swarm(*restore, "--at", "24h", ok=False))
         check_in("it has no backup", m.swarm("volume", "restore", "bd", ok=False))
-        check_in("would be full", m.swarm(*restore, "--as", "big", "--to", small.name, ok=False))
+        for _ in range(3):  # the task would not start on a disk that the last one has filled
+            check_in("would be full", m.swarm(*restore, "--as", "big", "--to", small.name, ok=False))
         wait_for("nothing is left", lambda: not any(
             glob.glob(h.root + "/volumes/~incoming*") for h in c.hosts))
         log(worker, "db", "start")
