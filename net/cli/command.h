@@ -258,6 +258,9 @@ struct cli {
 	const struct cli_hooks *hooks;
 	const struct parsed *accepting; /* NULL: the command has no --accept */
 	bool shows_values;		/* --show-values */
+	/* An enclosing command restores more volumes, and then waits for their
+	 * services. */
+	bool awaits_services;
 	int out_errno; /* why the output could not be written; 0: it could */
 };
 

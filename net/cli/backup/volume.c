@@ -31,6 +31,7 @@ await_services(struct cli *cli, const struct parsed *p)
 	struct err ignored;
 
 	if (flag_bool(p, "detach") || flag_given(p, "as") ||
+	    cli->awaits_services ||
 	    cli_get(cli,
 		    cli_path(cli, "/swarm/volumes",
 			     &(struct params){ .name = p->args.v[0] }),

@@ -6,7 +6,7 @@ from cluster import Cluster
 from data import says, standby
 from node import Background, check, check_in, long, real_timeouts, wait_for
 from shop import Shop, service
-from test_wait import Relay
+from test_wait import DIES, Relay, interrupt, lose_leader, restart, strike
 
 
 class Trap(Relay):
@@ -99,3 +99,29 @@ def test_a_command_that_is_repeated_after_the_demotion_still_promotes():
         m.swarm(*words)
         spec = m.node(new)["Spec"]
         check(spec["Role"] == "manager" and not spec["Labels"], spec)
+
+
+@long
+@real_timeouts
+def test_the_command_outlasts_its_daemon_and_the_leader_and_is_repeated_after_ctrl_c():
+    with Cluster(3, 4) as c:
+        m, workers = c.hosts[0], c.hosts[3:]
+        backups.to_directory(c)
+        for h in c.hosts[1:]:
+            backups.load(c, h)
+        s = Shop(c, is_protected=False)
+        m.swarm("node", "update", "--label-add", "disk=ssd", workers[0].name)
+        place = {"placement": {"constraints": ["node.labels.disk==ssd"]}}
+        s.deploy({"db": service(0, "rows:/d", deploy=place)})
+        for fault, lost, new in zip((restart, lose_leader, interrupt), workers, workers[1:], strict=False):
+            s.sh("shop_db", f"echo {lost.name} >/d/f")
+            m.swarm("volume", "backup", "shop_rows")
+            backups.settle(m)
+            lost.power_off()
+            says(m, "Down", "node", "ls")
+            line = f"node replace -f {lost.name} {new.name}"
+            strike(c, fault, line, DIES)
+            if fault is interrupt:
+                backups.settle(m)
+                m.swarm(*line.split())
+            check(s.sh("shop_db", "cat /d/f") == lost.name, "the data is lost")

@@ -110,3 +110,22 @@ def test_a_return_to_less_data_is_not_reported_as_a_shrunk_backup():
         said = s.m.swarm("backup", "create", stderr=True, timeout=600)
         check("WARNING" not in said, said)
         s.m.swarm("problems")
+
+
+@long
+def test_restoring_one_volume_fails_if_its_service_fails_with_that_data():
+    with Cluster(1) as c:
+        s = Shop(c)
+        backups.to_directory(c)
+        s.m.swarm("update", "--backup-drill", "off")
+        s.deploy({"db": service(0, "rows:/d", start="test ! -e /d/damaged || exit 7",
+                                deploy={"restart_policy": {"delay": "1h"}},
+                                healthcheck={"test": "true", "interval": "1s"})})
+        s.m.swarm("volume", "backup", "shop_rows")
+        sound = s.m.swarm("volume", "backups", "-q", "shop_rows").split()[-1]
+        s.sh("shop_db", "touch /d/damaged")
+        s.m.swarm("volume", "backup", "shop_rows")
+        said = s.m.swarm("volume", "restore", "shop_rows", ok=False)
+        check_in("The data is restored, but shop_db fails", said)
+        s.m.swarm("volume", "restore", "--at", sound, "shop_rows")
+        s.m.wait_running("shop_db", 1)

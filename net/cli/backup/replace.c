@@ -1,5 +1,5 @@
 /*
- * cmd_replace.c - swarm node replace: lets a new host take the place of a lost
+ * replace.c - swarm node replace: lets a new host take the place of a lost
  * one. It only runs other commands, and skips the steps that are done, so it
  * can be repeated after a failure.
  */
@@ -8,6 +8,7 @@
 #include "core/base/shell_word.h"
 #include "core/base/str.h"
 #include "core/codec/strings.h"
+#include "net/cli/backup/jobs.h"
 #include "net/cli/format.h"
 #include "net/cli/rows.h"
 #include "net/cli/tree.h"
@@ -20,6 +21,7 @@ enum way { WAY_NONE, WAY_FILES, WAY_STANDBY, WAY_BACKUP, WAYS };
 struct replacing {
 	struct cli *cli;
 	json_t *nodes, *services, *volumes;
+	json_t *recovered; /* the names of the recovered volumes' services */
 	const json_t *lost, *heir;
 };
 
@@ -29,6 +31,7 @@ replacing_fini(struct replacing *w)
 	json_decref(w->nodes);
 	json_decref(w->services);
 	json_decref(w->volumes);
+	json_decref(w->recovered);
 }
 
 static const char *
@@ -277,6 +280,8 @@ recover_all(struct replacing *w, enum way way)
 			continue;
 		strings_add(&tried, &w->cli->arena,
 			    arena_strdup(&w->cli->arena, tree_str(v, "ID")));
+		/* A volume that is needed has this list. */
+		(void)json_array_extend(w->recovered, tree_get(v, "Services"));
 		if (recover(w, v) != CLI_OK)
 			return CLI_FAILED;
 		if (get_volumes(w, &e) < 0)
@@ -328,7 +333,9 @@ confirm(struct replacing *w, const struct parsed *p, struct err *e)
 static int
 cmd_node_replace(struct cli *cli, const struct parsed *p)
 {
-	owned(replacing_fini) struct replacing w = { .cli = cli };
+	owned(replacing_fini) struct replacing w = { .cli = cli,
+						     .recovered =
+							     json_array() };
 	struct err e;
 	int rc;
 
@@ -339,6 +346,7 @@ cmd_node_replace(struct cli *cli, const struct parsed *p)
 	    get_volumes(&w, &e) < 0 || put_plan(&w, &e) < 0 ||
 	    confirm(&w, p, &e) < 0)
 		return cli_fail_err(cli, &e);
+	cli->awaits_services = true;
 	rc = copy_labels(&w);
 	for (int way = WAY_FILES; rc == CLI_OK && way < WAYS; way++)
 		rc = recover_all(&w, (enum way)way);
@@ -353,7 +361,7 @@ cmd_node_replace(struct cli *cli, const struct parsed *p)
 				name_of(w.lost));
 	cli_put(cli->out, arena_printf(&cli->arena, "%s has replaced %s.\n",
 				       name_of(w.heir), name_of(w.lost)));
-	return CLI_OK;
+	return backup_await_services(cli, w.recovered);
 }
 
 const struct command node_replace_commands[] = {
