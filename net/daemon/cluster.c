@@ -334,8 +334,8 @@ warn_of_ports(struct daemon *d)
 
 /* Before `init` and `join`: a worker opens gossip only after the client had its
  * answer, and the answer should name a port that is taken. */
-void
-cluster_check_ports(struct daemon *d)
+static void
+check_ports(struct daemon *d)
 {
 	struct gossip_socket_config config = { .loop = d->loop,
 					       .addr = d->cluster->anywhere,
@@ -355,6 +355,14 @@ cluster_check_ports(struct daemon *d)
 	}
 	gossip_socket_close(s);
 	warn_of_ports(d);
+}
+
+/* A script may have set an address just now, and the watch is late. */
+void
+cluster_prepare(struct daemon *d)
+{
+	on_addrs_changed(d);
+	check_ports(d);
 }
 
 void

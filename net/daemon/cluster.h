@@ -20,6 +20,7 @@ void cluster_gossip(struct daemon *d, const struct gossip_order *o);
 bool cluster_seal_extension(void *ctx, const struct runner_order *o,
 			    struct shim_extension *ret);
 void cluster_read_gossip(struct daemon *d); /* the packets that wait */
-void cluster_check_ports(struct daemon *d); /* before init and join */
+/* Before init and join: checks the ports, and reads the addresses again. */
+void cluster_prepare(struct daemon *d);
 
 #endif

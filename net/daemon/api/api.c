@@ -187,7 +187,7 @@ on_request(void *ctx, const struct request *r)
 		return;
 	}
 	if (row->enters_swarm)
-		cluster_check_ports(d);
+		cluster_prepare(d);
 	if (row->enters_swarm && egress_restore(d->egress, &e) < 0)
 		api_refuse(d, r->id, 500, "%s", e.msg);
 	else if (r->params.size)

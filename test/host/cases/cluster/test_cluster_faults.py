@@ -273,6 +273,13 @@ def test_the_only_manager_moves_while_a_worker_is_off():
         c.wait_ready()
 
 
+def test_init_uses_an_address_that_the_interface_has_just_got():
+    with Cluster() as c:
+        h = c.host()
+        h.renumber(NET + "101")
+        check_in(h.ip + ":2377", h.swarm("init", "--advertise-addr", "eth0"))
+
+
 @long
 @real_timeouts
 def test_addresses_change():
