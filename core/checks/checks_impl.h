@@ -187,7 +187,8 @@ struct visitors {
 	struct ip known[VISITORS_KNOWN]; /* the last ones that got through */
 	uint32_t known_count;		 /* ever */
 	bool wants_answers;
-	bool has_served; /* a visitor got through in the last interval */
+	bool has_served;  /* a visitor got through in the last interval */
+	bool has_stalled; /* the last interval was a miss for that reason */
 };
 
 /* ret is set only after a miss. */

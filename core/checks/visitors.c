@@ -6,7 +6,9 @@
  * response, and no caller gets through. A scanner does not repeat. A firewall
  * drops unknown callers on purpose, so its drops count only for callers that
  * got through recently. A caller does not get through either if at least half
- * of its new connections stall, as on a path that drops large packets.
+ * of its new connections stall, as on a path that drops large packets. Such
+ * callers wait long before they try again, so one interval without visits does
+ * not end a series of stalls.
  */
 #include <stdio.h>
 #include <string.h>
@@ -117,6 +119,7 @@ visitors_judge(struct visitors *h, const struct host_check_order *o,
 	       struct arena *a, struct check_verdict *ret)
 {
 	bool passes = follow_addresses(h, o), stays_stuck = false;
+	const bool had_stalled = h->has_stalled;
 	const struct visit *stuck = NULL;
 
 	h->has_served = false;
@@ -137,6 +140,9 @@ visitors_judge(struct visitors *h, const struct host_check_order *o,
 			stuck = v;
 	}
 	h->wants_answers = stays_stuck;
+	h->has_stalled = stuck != NULL && stuck->is_stalled;
+	if (stuck == NULL && h->lost[0] == '\0' && had_stalled && !passes)
+		return CHECK_UNDECIDED;
 	if (stuck == NULL && h->lost[0] == '\0')
 		return passes && !stays_stuck ? CHECK_PASSED : CHECK_NOT_RUN;
 	*ret = stuck != NULL ? words_of_visit(stuck, a)

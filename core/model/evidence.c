@@ -74,7 +74,7 @@ evidence_record(struct evidence *e, enum check_kind kind,
 		e->has_failed = false;
 	} else if (outcome == CHECK_MISSED && !e->has_failed) {
 		e->has_failed = ++e->misses >= pace_of(e, kind)->misses_max;
-	} else if (!e->has_failed) {
+	} else if (outcome == CHECK_NOT_RUN && !e->has_failed) {
 		e->misses = 0; /* or it would be repeated without a pause */
 	}
 }

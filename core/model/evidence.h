@@ -26,7 +26,12 @@ enum check_kind {
 /* A check is urgent while a failover depends on it. */
 enum check_pace { PACE_USUAL, PACE_URGENT };
 
-enum check_outcome { CHECK_NOT_RUN, CHECK_PASSED, CHECK_MISSED };
+enum check_outcome {
+	CHECK_NOT_RUN,
+	CHECK_PASSED,
+	CHECK_MISSED,
+	CHECK_UNDECIDED, /* as if not run, but the misses so far still count */
+};
 
 /* Begins as zeros: the check is due. Times are monotonic. */
 struct evidence {

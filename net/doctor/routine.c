@@ -14,7 +14,6 @@
 #include "core/codec/strings.h"
 #include "core/model/proxy/proxy.h"
 #include "exec/host/host.h"
-#include "exec/os/fs.h"
 #include "exec/os/signals.h"
 #include "net/doctor/closed_ports.h"
 #include "net/doctor/doctor_impl.h"
@@ -30,7 +29,7 @@ struct routine {
 	bool started; /* the thread exists and must be joined */
 	struct outside outside;
 	struct closed_ports closed;
-	int watch; /* see visits.h */
+	struct visits_watch watch;
 	/* Used by the thread while it runs. */
 	struct doctor_run run;
 	struct host_check_order order;
@@ -208,7 +207,7 @@ routine_open(const struct routine_config *config)
 
 	x->config = *config;
 	x->outside = (struct outside){ config->bridge, -1, -1 };
-	x->watch = -1;
+	x->watch.fd = -1;
 	return x;
 }
 
@@ -236,6 +235,6 @@ routine_close(struct routine *x)
 		return;
 	join(x);
 	outside_close(&x->outside);
-	fs_closep(&x->watch);
+	visits_close(&x->watch);
 	mem_free(x);
 }

@@ -15,11 +15,15 @@
 #include "net/netlink/tcp.h"
 
 #define QUEUE_BYTES (512 << 10) /* for about a thousand packets */
+#define STALLED_RETRANSMISSIONS 2
+#define DEFERRED_MAX (HOST_CHECK_VISITS_MAX / 2)
 
 struct handshake {
 	struct segment syn;
 	int link; /* a packet is seen again on each device of a stack */
 	struct visit visit;
+	bool is_undecided; /* it has data under way, and has not stalled yet */
+	bool was_deferred;
 };
 
 struct handshakes {
@@ -128,21 +132,57 @@ is_socket_of(const struct handshake *h, const struct tcp_socket *s)
 	       s->local_port == h->syn.to_port;
 }
 
+/* Returns false, because no list is needed. */
+static bool
+note_socket(void *ctx, const struct tcp_socket *s)
+{
+	struct handshakes *all = ctx;
+
+	for (size_t i = 0; s->has_queued_data && i < all->count; i++) {
+		struct handshake *h = &all->v[i];
+
+		if (!is_socket_of(h, s))
+			continue;
+		h->visit.is_stalled =
+			s->retransmissions >= STALLED_RETRANSMISSIONS;
+		h->is_undecided = !h->visit.is_stalled;
+	}
+	return false;
+}
+
 /* A path that drops large packets lets the handshake through. */
 static void
 mark_stalled(struct handshakes *all)
 {
 	owned(nl_closep) struct nl *nl = NULL;
-	struct tcp_sockets stalled = { 0 };
+	struct tcp_sockets none = { 0 };
 	struct err ignored;
 
-	if (all->count == 0 || nl_open(NETLINK_SOCK_DIAG, &nl, &ignored) < 0)
-		return;
-	(void)nl_tcp_find_stalled(nl, &stalled, &ignored);
-	for (struct handshake *h = all->v; h < all->v + all->count; h++)
-		for (size_t i = 0; i < stalled.count; i++)
-			h->visit.is_stalled |= is_socket_of(h, &stalled.v[i]);
-	mem_free(stalled.v);
+	if (all->count > 0 && nl_open(NETLINK_SOCK_DIAG, &nl, &ignored) == 0)
+		(void)nl_tcp_find_sending(nl, note_socket, all, &none,
+					  &ignored);
+}
+
+/* A connection that is too young to have stalled does not prove that visitors
+ * are served. Returns whether it is kept for the next run. */
+static bool
+defer(struct visits_watch *w, struct handshake h)
+{
+	if (!h.is_undecided || h.was_deferred || w->count == DEFERRED_MAX)
+		return false;
+	h.is_undecided = false;
+	h.was_deferred = true;
+	w->deferred = mem_grow(w->deferred, w->count, &w->cap, sizeof(h));
+	w->deferred[w->count++] = h;
+	return true;
+}
+
+static void
+take_deferred(struct visits_watch *w, struct handshakes *all)
+{
+	for (size_t i = 0; i < w->count; i++)
+		all->v[all->count++] = w->deferred[i];
+	w->count = 0;
 }
 
 static const char *
@@ -170,25 +210,37 @@ find_way_back(struct doctor_run *run, struct handshake *h)
 }
 
 void
-visits_check(int *fd, struct doctor_run *run, const struct host_check_order *o,
-	     struct host_check_result *ret)
+visits_close(struct visits_watch *w)
+{
+	fs_closep(&w->fd);
+	mem_free(w->deferred);
+	*w = (struct visits_watch){ .fd = -1 };
+}
+
+void
+visits_check(struct visits_watch *w, struct doctor_run *run,
+	     const struct host_check_order *o, struct host_check_result *ret)
 {
 	struct handshakes all = { 0 };
 	bool wants_answers = o->wants_answers;
 	struct err ignored;
 
 	if (str_empty(o->ingress)) {
-		fs_closep(fd);
+		visits_close(w);
 		return;
 	}
-	if (!listen_for(fd, o))
+	if (!listen_for(&w->fd, o))
 		return;
-	if (o->takes_visits)
-		read_handshakes(*fd,
+	if (o->takes_visits) {
+		take_deferred(w, &all);
+		read_handshakes(w->fd,
 				link_find(run->host, run->bridge, &ignored), o,
 				&all);
+	}
 	mark_stalled(&all);
 	for (struct handshake *h = all.v; h < all.v + all.count; h++) {
+		if (defer(w, *h))
+			continue;
 		h->visit.from = text_of(h->syn.from, &run->arena);
 		h->visit.to = text_of(h->syn.to, &run->arena);
 		if (h->visit.is_repeated && !h->visit.is_completed) {
@@ -197,6 +249,6 @@ visits_check(int *fd, struct doctor_run *run, const struct host_check_order *o,
 		}
 		*array_push(&ret->visits, &run->arena) = h->visit;
 	}
-	(void)setsockopt(*fd, SOL_PACKET, PACKET_IGNORE_OUTGOING,
+	(void)setsockopt(w->fd, SOL_PACKET, PACKET_IGNORE_OUTGOING,
 			 &(int){ !wants_answers }, sizeof(int));
 }

@@ -11,10 +11,17 @@
 
 #include "net/doctor/doctor_impl.h"
 
-/* *fd begins as -1, and is open while the order has an ingress address. Fills
- * in ret's visits if the order takes them. */
-void visits_check(int *fd, struct doctor_run *run,
+/* Begins as zeros, with fd -1. */
+struct visits_watch {
+	int fd; /* open while the order has an ingress address */
+	struct handshake *deferred; /* to the next run that takes visits */
+	size_t count, cap;
+};
+
+/* Fills in ret's visits if the order takes them. */
+void visits_check(struct visits_watch *w, struct doctor_run *run,
 		  const struct host_check_order *o,
 		  struct host_check_result *ret);
+void visits_close(struct visits_watch *w);
 
 #endif

@@ -21,7 +21,6 @@
 	(1U << TCP_ESTABLISHED | 1U << TCP_FIN_WAIT1 | 1U << TCP_CLOSE_WAIT |  \
 	 1U << TCP_LAST_ACK | 1U << TCP_CLOSING)
 #define TIMER_KEEPALIVE 2 /* see idiag_timer in sock_diag(7) */
-#define STALLED_RETRANSMISSIONS 2
 
 struct search {
 	bool (*matches)(void *ctx, const struct tcp_socket *s);
@@ -45,6 +44,7 @@ read_socket(const struct nlmsghdr *h, struct tcp_socket *ret)
 		.state = m.idiag_state,
 		.retransmissions =
 			m.idiag_timer != TIMER_KEEPALIVE ? m.idiag_retrans : 0,
+		.has_queued_data = m.idiag_rqueue > 0 || m.idiag_wqueue > 0,
 		.device = m.id.idiag_if,
 		.cookie = { m.id.idiag_cookie[0], m.id.idiag_cookie[1] },
 	};
@@ -97,18 +97,12 @@ nl_tcp_find(struct nl *nl,
 	return find(nl, &(struct search){ matches, ctx, ret, OPEN_STATES }, e);
 }
 
-static bool
-is_stalled(void *ctx, const struct tcp_socket *s)
-{
-	(void)ctx;
-	return s->retransmissions >= STALLED_RETRANSMISSIONS;
-}
-
 int
-nl_tcp_find_stalled(struct nl *nl, struct tcp_sockets *ret, struct err *e)
+nl_tcp_find_sending(struct nl *nl,
+		    bool (*matches)(void *ctx, const struct tcp_socket *s),
+		    void *ctx, struct tcp_sockets *ret, struct err *e)
 {
-	return find(nl,
-		    &(struct search){ is_stalled, NULL, ret, SENDING_STATES },
+	return find(nl, &(struct search){ matches, ctx, ret, SENDING_STATES },
 		    e);
 }
 

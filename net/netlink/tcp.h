@@ -14,6 +14,7 @@ struct tcp_socket {
 	uint8_t family;
 	uint8_t state;		 /* TCP_* of netinet/tcp.h */
 	uint8_t retransmissions; /* or probes, since the last acknowledgement */
+	bool has_queued_data;	 /* that is unread or unacknowledged */
 	uint32_t device, cookie[2];
 };
 /* A growing list. Free v with mem_free(). */
@@ -27,9 +28,11 @@ struct tcp_sockets {
 int nl_tcp_find(struct nl *nl,
 		bool (*matches)(void *ctx, const struct tcp_socket *s),
 		void *ctx, struct tcp_sockets *ret, struct err *e);
-/* Appends the connections whose peer has missed the same data several times,
- * including those that their program has closed. */
-int nl_tcp_find_stalled(struct nl *nl, struct tcp_sockets *ret, struct err *e);
+/* Likewise for the connections that can still send, including those that their
+ * program has closed. */
+int nl_tcp_find_sending(struct nl *nl,
+			bool (*matches)(void *ctx, const struct tcp_socket *s),
+			void *ctx, struct tcp_sockets *ret, struct err *e);
 /* Aborts a connection: its program gets ECONNABORTED, and its peer a reset.
  * Succeeds if it is already closed. Fails with -EOPNOTSUPP on a kernel without
  * CONFIG_INET_DIAG_DESTROY. */

@@ -87,6 +87,19 @@ T(stalled_connections_count_only_while_no_other_visitor_is_served)
 	OK(!runs(&h, 1, SERVED(ANN, OWN), SCAN));
 }
 
+T(a_series_of_stalls_survives_one_interval_without_visits_but_not_two)
+{
+	struct host h = { .addresses = { "", OWN, OWN } };
+
+	OK(!runs(&h, 2, STALLED(ANN, OWN), SCAN));
+	OK(!runs(&h, 2, SCAN, SCAN));
+	for (int i = 0; i < 2; i++) {
+		OK(!runs(&h, 1, STALLED(ANN, OWN), SCAN));
+		OK(!runs(&h, 1, SCAN, SCAN));
+	}
+	OK(runs(&h, 1, STALLED(ANN, OWN), SCAN));
+}
+
 T(lost_answers_count_for_each_address_and_any_caller)
 {
 	struct host h = { .addresses = { FLOATS, OWN, OWN } };
