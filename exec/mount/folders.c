@@ -186,6 +186,20 @@ is_acceptable(const char *path, const struct place *had,
 	return had->mount == now->mount || has_files || now->epoch > 1;
 }
 
+/* Records the present directory unless it returns false. */
+static bool
+adopt(int dir, const char *path, const struct place *had,
+      const struct place *now, enum folder_need need)
+{
+	if (now->directory == 0 || model_equal(&place_type, had, now))
+		return true;
+	if (!is_acceptable(path, had, now, need))
+		return false;
+	if (!str_eq(had->id, now->id) || had->epoch <= now->epoch)
+		write_place(dir, now);
+	return true;
+}
+
 /* Records the present directory unless it returns true. */
 static bool
 is_replaced(const char *root, const struct hold *h, enum folder_need need)
@@ -199,13 +213,7 @@ is_replaced(const char *root, const struct hold *h, enum folder_need need)
 		&a);
 	const struct place had = read_place(dir, &a);
 
-	if (now.directory == 0 || model_equal(&place_type, &had, &now))
-		return false;
-	if (!is_acceptable(h->name, &had, &now, need))
-		return true;
-	if (!str_eq(had.id, now.id) || had.epoch <= now.epoch)
-		write_place(dir, &now);
-	return false;
+	return !adopt(dir, h->name, &had, &now, need);
 }
 
 static enum folder_need
@@ -355,34 +363,43 @@ activity_of(const char *path)
 	return s.activity;
 }
 
-/* Returns whether the last task has started on another directory, and the next
- * one would accept this. */
-static bool
-is_swapped(const char *root, const struct hold *h, struct arena *a)
+/*
+ * The record names the directory on which the last task has started, so another
+ * one may take its place only while no task runs. A task may have started since
+ * t was written. Therefore the last survey must have seen the same files.
+ */
+static void
+compare_place(const char *root, const struct tracked *t,
+	      const struct place *now, struct arena *a, struct path_fact *p)
 {
-	const struct place now = place_of(h);
-	own_fd int dir = folders_open_record(root, h->name, a);
+	own_fd int dir = folders_open_record(root, t->name, a);
 	const struct place had = read_place(dir, a);
+	const bool is_swapped =
+		str_eq(had.id, now->id) && had.epoch == now->epoch &&
+		now->directory != 0 && had.directory != now->directory;
 
-	return str_eq(had.id, now.id) && had.epoch == now.epoch &&
-	       had.directory != now.directory &&
-	       is_acceptable(h->name, &had, &now, FOLDER_WITH_DATA);
+	if (!is_swapped || !(t->is_in_use || t->is_written)) {
+		if (!adopt(dir, t->name, &had, now, FOLDER_WITH_DATA))
+			p->replaced_in = t->epoch;
+	} else if (!is_acceptable(t->name, &had, now, FOLDER_WITH_DATA)) {
+		p->replaced_in = t->epoch;
+	} else if (t->is_in_use) {
+		p->swapped_in = t->epoch;
+	}
 }
 
 static void
 follow(const char *root, const struct volume_orders *job, struct tracked t,
        struct arena *a, struct path_fact *p)
 {
-	const struct hold h = { t.name, t.id, .epoch = t.epoch };
+	const struct place now =
+		place_of(&(struct hold){ t.name, t.id, .epoch = t.epoch });
 	struct volume_fact f;
 	struct err ignored; /* it keeps the lineage that it has */
 
-	if (t.is_in_use && is_swapped(root, &h, a))
-		p->swapped_in = t.epoch;
-	else if (is_replaced(root, &h, FOLDER_WITH_DATA))
-		p->replaced_in = t.epoch;
 	p->activity = activity_of(t.name);
 	t.is_written = p->activity != t.activity;
+	compare_place(root, &t, &now, a, p);
 	f = tracking_folder(&t, p);
 	(void)lineage_file_change(AT_FDCWD, folders_record(root, t.name, a),
 				  &p->lineage, tracking_follow(job, &t, &f, a),
