@@ -1,6 +1,7 @@
 """Standbys, "volume promote", and swarm.on-loss."""
 import glob
 import json
+import mmap
 import os
 import shutil
 import signal
@@ -224,7 +225,7 @@ def test_a_pause_is_bounded_and_harms_no_check_or_command():
             *WORKERS, "--health-cmd", "true", "--health-interval", "20ms",
             "--health-retries", "1"])
         task = m.wait_running("db", 1)[0]["ID"]
-        with open(path(one, "db", "big"), "wb", 0) as f:
+        with open(path(one, "db", "big"), "w+b", 0) as f:
             for _ in range(1500):
                 f.write(b"x" * MB)
 
@@ -232,7 +233,8 @@ def test_a_pause_is_bounded_and_harms_no_check_or_command():
                 f.write(b"x")
                 m.swarm("exec", "db", "true")
                 return "raise the label swarm.max-pause" in str(standbys(m, "db"))
-            wait_for("the round fails", fails, 120)
+            with mmap.mmap(f.fileno(), MB):  # a tracked file would need only a short pause
+                wait_for("the round fails", fails, 120)
         check(writes(one), "the task continues")
         os.remove(path(one, "db", "big"))
         m.swarm("pause", "db")
