@@ -85,17 +85,22 @@ struct forgetting {
 	size_t count;
 };
 
+/*
+ * An entry is deleted by its reply tuple, which names the answering end. The
+ * client may have used its port again since the dump, and the original tuple
+ * would then match a new connection to another end.
+ */
 static bool
 note(void *ctx, const struct nlmsghdr *h)
 {
 	struct forgetting *fg = ctx;
-	const struct nlattr *sent;
+	const struct nlattr *answer;
 	struct ct_flow f;
 
 	if (!ct_read(h, &f) || !fg->forget(fg->ctx, &f))
 		return true;
-	sent = nl_attr(h, EXTRA, CTA_TUPLE_ORIG);
-	buf_put(&fg->tuples, sent, sent->nla_len);
+	answer = nl_attr(h, EXTRA, CTA_TUPLE_REPLY);
+	buf_put(&fg->tuples, answer, answer->nla_len);
 	while (fg->tuples.len % MNL_ALIGNTO != 0)
 		buf_putc(&fg->tuples, '\0');
 	return ++fg->count < CT_FORGET_MAX;
@@ -124,7 +129,7 @@ delete_noted(struct nl *nl, const struct forgetting *fg, struct err *e)
 		int code;
 
 		begin(&q, room, AF_INET, IPCTNL_MSG_CT_DELETE, 0);
-		nl_put(&q, CTA_TUPLE_ORIG | NLA_F_NESTED,
+		nl_put(&q, CTA_TUPLE_REPLY | NLA_F_NESTED,
 		       mnl_attr_get_payload(a), mnl_attr_get_payload_len(a));
 		code = nl_ask(nl, &q, e);
 		if (code < 0 && code != -ENOENT)
