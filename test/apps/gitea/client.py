@@ -2,6 +2,7 @@
 user 1000. It rewrites its own configuration, and publishes a port for SSH. A write is an
 attachment: a row in the database and a file."""
 import re
+import threading
 
 from application import PASSWORD, Application
 from node import wait_for
@@ -15,6 +16,7 @@ class Client(Application):
     setting = "compose.yaml", "- GITEA__security__", \
         "- GITEA__api__MAX_RESPONSE_ITEMS=77\n      - GITEA__security__"
     file = "server", "/var/lib/gitea", "*/attachments/?/?/*"
+    uploading = threading.Lock()  # Gitea answers 500 to one of two concurrent changes of an issue
 
     def first_steps(self, user):
         user.type("mkdir data config && sudo -S chown 1000:1000 data config")
@@ -29,10 +31,11 @@ class Client(Application):
         self.ask("POST", REPOSITORY + "/issues", {"title": "Uploads"})
 
     def write(self, number):
-        self.ask("POST", REPOSITORY + "/issues/1/assets",
-                 '--cut\r\nContent-Disposition: form-data; name="attachment"; '
-                 f'filename="{number}.txt"\r\n\r\n{number}\r\n--cut--\r\n',
-                 {"Content-Type": "multipart/form-data; boundary=cut"})
+        with self.uploading:
+            self.ask("POST", REPOSITORY + "/issues/1/assets",
+                     '--cut\r\nContent-Disposition: form-data; name="attachment"; '
+                     f'filename="{number}.txt"\r\n\r\n{number}\r\n--cut--\r\n',
+                     {"Content-Type": "multipart/form-data; boundary=cut"})
 
     def read(self):
         self.ask("GET", REPOSITORY + "/raw/README.md")
