@@ -21,7 +21,6 @@ enum way { WAY_NONE, WAY_FILES, WAY_STANDBY, WAY_BACKUP, WAYS };
 struct replacing {
 	struct cli *cli;
 	json_t *nodes, *services, *volumes;
-	json_t *recovered; /* the names of the recovered volumes' services */
 	const json_t *lost, *heir;
 };
 
@@ -31,7 +30,6 @@ replacing_fini(struct replacing *w)
 	json_decref(w->nodes);
 	json_decref(w->services);
 	json_decref(w->volumes);
-	json_decref(w->recovered);
 }
 
 static const char *
@@ -280,8 +278,6 @@ recover_all(struct replacing *w, enum way way)
 			continue;
 		strings_add(&tried, &w->cli->arena,
 			    arena_strdup(&w->cli->arena, tree_str(v, "ID")));
-		/* A volume that is needed has this list. */
-		(void)json_array_extend(w->recovered, tree_get(v, "Services"));
 		if (recover(w, v) != CLI_OK)
 			return CLI_FAILED;
 		if (get_volumes(w, &e) < 0)
@@ -333,9 +329,7 @@ confirm(struct replacing *w, const struct parsed *p, struct err *e)
 static int
 cmd_node_replace(struct cli *cli, const struct parsed *p)
 {
-	owned(replacing_fini) struct replacing w = { .cli = cli,
-						     .recovered =
-							     json_array() };
+	owned(replacing_fini) struct replacing w = { .cli = cli };
 	struct err e;
 	int rc;
 
@@ -361,7 +355,8 @@ cmd_node_replace(struct cli *cli, const struct parsed *p)
 				name_of(w.lost));
 	cli_put(cli->out, arena_printf(&cli->arena, "%s has replaced %s.\n",
 				       name_of(w.heir), name_of(w.lost)));
-	return backup_await_services(cli, w.recovered);
+	/* An interrupted command may have recovered some of the volumes. */
+	return backup_await_services(cli, NULL);
 }
 
 const struct command node_replace_commands[] = {
