@@ -46,7 +46,7 @@ struct watch {
 	uint64_t done_bytes, read_bytes;
 	uint64_t ticked_ms, moved_ms;
 	uint64_t errors;
-	bool lacks_room; /* it may return as soon as restic has ended */
+	bool lacks_room; /* stays set, because restic's end may free space */
 };
 
 void

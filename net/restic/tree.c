@@ -42,8 +42,8 @@ restic_run_restore(struct restic *r, struct restic_call c, struct err *e)
 {
 	const char *name = "security.selinux";
 
-	/* restic would allocate a large file at once, and fill the disk before
-	 * it can be stopped. It does without that where it is unsupported. */
+	/* restic would allocate all of a large file, and fill the disk before
+	 * it can be stopped. It ignores the failure of fallocate(2). */
 	if (confine_to_written_space(e) < 0)
 		return -EIO;
 	if (r->version < EXCLUDES_SINCE)

@@ -71,8 +71,8 @@ progress_of(struct cli *cli, const json_t *service)
 	return p;
 }
 
-/* Returns whether the service fails. One that is only missing another volume or
- * a node is no failure of this restore. */
+/* Returns whether the service fails. A service that only waits for another
+ * volume or a node is no failure of this restore. */
 static bool
 put_verdict(struct buf *text, const char *name, struct progress p)
 {
