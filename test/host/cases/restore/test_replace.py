@@ -103,6 +103,35 @@ def test_a_command_that_is_repeated_after_the_demotion_still_promotes():
 
 @long
 @real_timeouts
+def test_a_repeated_command_fails_if_a_service_fails_with_the_data_of_the_first():
+    """The first command is killed after the recovery, when it removes the node."""
+    with Cluster(1, 1) as c:
+        s = Shop(c)
+        m, lost = c.hosts
+        m.swarm("node", "pause", m.name)
+        rows = {"labels": {"swarm.standby": "1", "swarm.standby.every": "1s"}}
+        s.deploy({"db": service(0, "rows:/d", start="test ! -e /d/damaged || exit 7",
+                                deploy={"restart_policy": {"delay": "1h"}},
+                                healthcheck={"test": "true", "interval": "1s"})},
+                 volumes={"rows": rows})
+        s.sh("shop_db", "touch /d/damaged")
+        m.swarm("node", "activate", m.name)
+        standby(c, "shop_rows")
+        new = c.host()
+        new.join(m)
+        lost.power_off()
+        says(m, "Down", "node", "ls")
+        words = "node", "replace", "-f", lost.name, new.name
+        with Trap(m, f"/nodes/{m.node(lost)['ID']}?force") as trap, Background(trap, *words) as command:
+            wait_for("it removes the node", lambda: trap.holds.is_set() or command.has_ended())
+            command.process.kill()
+        said = m.swarm(*words, ok=False)
+        check_in("The data is restored, but shop_db fails", said)
+        check("continues from" not in said, "the first command did not recover the volume")
+
+
+@long
+@real_timeouts
 def test_the_command_outlasts_its_daemon_and_the_leader_and_is_repeated_after_ctrl_c():
     with Cluster(3, 4) as c:
         m, workers = c.hosts[0], c.hosts[3:]
