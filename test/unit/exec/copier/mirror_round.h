@@ -181,14 +181,28 @@ try_mirror(struct round r)
 }
 
 static struct round
-exact_mirror(void)
+good_mirror(void)
 {
 	struct round r = try_mirror((struct round){ 0 });
 
 	EQ_STR(r.receiver.code == 0 ? "" : r.receiver.e.msg, "");
 	EQ(r.sender.code, 0);
+	return r;
+}
+
+static void
+same_trees(void)
+{
 	same_tree(SOURCE, COPY);
 	same_tree(SOURCE2, COPY2);
+}
+
+static struct round
+exact_mirror(void)
+{
+	const struct round r = good_mirror();
+
+	same_trees();
 	return r;
 }
 

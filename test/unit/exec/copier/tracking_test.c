@@ -186,6 +186,16 @@ stop_writers(void)
 		wait_until_stopped(writers[i]);
 }
 
+/* A slow round repeats its pass, and needs no pause if that finds no change.
+ * The writers then continue, so the trees cannot be compared. */
+static void
+mirror_until_paused(void)
+{
+	do
+		write_at(SOURCE "/changed", 0, 1, seed);
+	while (!good_mirror().progress.listed);
+}
+
 static void
 sync_under_all_writers(const char *options)
 {
@@ -200,9 +210,9 @@ sync_under_all_writers(const char *options)
 	at_pause = stop_writers;
 	for (int i = 0; i < (t_is_thorough() ? 100 : 12); i++) {
 		usleep(pick(60000));
-		write_at(SOURCE "/changed", 0, 1, seed); /* forces a pause */
 		checking = i % 4 == 3 ? CHECK_ALL : CHECK_NONE;
-		exact_mirror();
+		mirror_until_paused();
+		same_trees();
 		for (size_t k = 0; k < writer_count; k++)
 			kill(writers[k], SIGCONT);
 	}
