@@ -8,6 +8,7 @@
 #include "core/manager/homes/dependents.h"
 #include "core/manager/homes/homes.h"
 #include "core/manager/homes/identity.h"
+#include "core/manager/homes/jobs.h"
 #include "core/manager/homes/replace.h"
 #include "core/manager/homes/standbys.h"
 #include "core/manager/homes/stay.h"
@@ -16,7 +17,6 @@
 #include "core/model/naming.h"
 #include "core/protocol/volume.h"
 #include "core/protocol/volume/verbs.h"
-#include "core/manager/homes/jobs.h"
 
 /* A move may hold a volume's next epoch, and a restore the epoch after that. */
 #define EPOCHS_IN_FLIGHT 2
@@ -719,8 +719,10 @@ check_copies(struct controllers *m, struct homes_view *v, const char *id)
 		o = to = homes_edit(v, o);
 		to->copies.v[i - 1] = to->copies.v[--to->copies.count];
 	}
+	/* A restore of a removed volume relies on its epoch. */
 	if (str_empty(o->node_id) && o->copies.count == 0 &&
-	    o->standbys.count == 0 && !claims_name(v, o))
+	    o->standbys.count == 0 && !claims_name(v, o) &&
+	    jobs_on_volume(v, id).count == 0)
 		homes_delete(v, o);
 }
 

@@ -255,3 +255,40 @@ T(a_rollback_whose_data_was_lost_is_recorded_as_failed)
 	EQ(all.v[all.count - 1]->result, ENTRY_FAILED);
 	HAS(all.v[all.count - 1]->why, "the new copy of volume rows was lost");
 }
+
+/* The nodes have deleted the volume, except for its former copies. */
+static void
+remove_shop_data(struct shop *s)
+{
+	struct volume_object *o;
+
+	shop_do(s, "DELETE /stacks/shop", NULL);
+	o = object_clone(shop_volume(s, "shop_data"));
+	volume_forget_home(o);
+	o->claims.count = o->standbys.count = 0;
+	for (struct shop_host *h = s->hosts; h < s->hosts + HOSTS; h++)
+		for (uint32_t i = h->facts.count; i > 0; i--)
+			if (h->facts.v[i - 1].role != COPY_FORMER)
+				h->facts.v[i - 1] =
+					h->facts.v[--h->facts.count];
+	ct_put(&s->c, o, TX_ANY);
+	shop_round(s);
+}
+
+T(a_restore_outlasts_the_last_copy_of_a_removed_volume)
+{
+	owned(shop_close) struct shop s;
+
+	shop_open(&s);
+	remove_shop_data(&s);
+	OK(shop_ask(&s, "POST /backups/jobs",
+		    "{\"Verb\":\"restore\",\"Volume\":\"shop_data\","
+		    "\"To\":\"node1\"}") < 400);
+	OK(str_empty(home(&s, "shop_data")));
+	for (int i = 0; i < HOSTS; i++)
+		s.hosts[i].facts.count = 0;
+	shop_run(&s);
+	state_each (struct backup_job, j, s.c.state, OBJECT_BACKUP_JOB)
+		EQ_STR(str_or(j->err, ""), "");
+	EQ_STR(home(&s, "shop_data"), "node1");
+}
