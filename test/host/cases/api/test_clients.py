@@ -20,6 +20,9 @@ assert box.exec_run("busybox echo inside") == (0, b"inside\\n")
 assert box.stats(stream=False)["name"] == "/box"
 assert box.top()["Titles"][0] == "UID"
 box.restart(timeout=0)
+# A start returns just before runc executes the program. SIGTERM ends runc with status 2.
+while [row[-1] for row in box.top()["Processes"]] != ["sleep 1000"]:
+    pass
 box.stop(timeout=0)
 assert box.wait()["StatusCode"] == 137
 box.remove()
