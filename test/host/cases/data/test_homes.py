@@ -106,7 +106,13 @@ def test_a_volume_has_one_writer():
         m.swarm("service", "scale", "-d", "db=1")
         says(m, f"is no longer on {host.name}", "problems")
         check(not os.path.exists(there) and not m.live("db"), "it waits")
-        m.swarm("volume", "import", "db", os.path.join(c.dir, "db/_data"))
+
+        def is_imported():
+            """A task that is being prepared counts as a user until it fails."""
+            said = m.swarm("volume", "import", "db", os.path.join(c.dir, "db/_data"), ok=None)
+            check(said == "db\n" or "is in use by db." in said, said)
+            return said == "db\n"
+        wait_for("the volume is imported", is_imported)
         says(m, "swarm volume promote db", *ps("db"))
         m.swarm("volume", "promote", "db", "--on", host.name)
         log(host, "db", "start stop start stop start start stop stop start")
