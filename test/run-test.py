@@ -408,6 +408,14 @@ def test_an_exception_in_another_thread_fails_the_test():
         "not ok x.meanwhile", "not ok x.thread")
 
 
+def test_the_summary_has_the_output_of_a_failed_command():
+    needs("root")
+    host_tests("import node\n"
+               "def test_a(): node.check_exit('import', 1, True, 'volume ' + 'db is in use')\n")
+    suites("Hosts('host')")
+    has(sh("test/run", 1).split("== failed")[1], "import: exit 1\nvolume db is in use\n")
+
+
 def test_only_listed_tests_are_tried_again():
     needs("root")
     once = "def test_a(): assert os.path.exists('ran') or os.mkdir('ran')\n"

@@ -9,7 +9,8 @@ import machine
 from journal import FAILED, FLAKY, NEVER, OLDER, PASSED, SKIPPED, STATES
 
 NAMES_MAX = 3  # on a line about skips
-FAILURE_LINES_MAX = 20  # for each stage
+FAILURE_LINES_MAX = 40  # for each stage
+TEST_LINES_MAX = 12  # for each failed test
 
 
 def grouped(pairs):
@@ -27,18 +28,20 @@ def some(names):
 def in_short(lines):
     """Returns the failed tests in a stage's output, each with its lines in the test's
     file and its message. If the output names none, returns its end."""
-    found, left = [], 0
+    found, left, in_message = [], 0, False
     for line in lines:
         if line.startswith("not ok"):
             found.append(line)
-            left = 6
+            left, in_message = TEST_LINES_MAX, False
         elif re.match("ok |skipped |---- |host: |Error: ", line):
-            left = 0
+            left, in_message = 0, False
         elif line.startswith("Traceback"):  # it follows the logs of the daemons
-            left = 6
-        elif left and re.match(r"[A-Za-z.]+: |  File .*/test_", line):
+            left, in_message = TEST_LINES_MAX, False
+        elif left and line.strip() and (
+                in_message or re.match(r"[A-Za-z.]+: |  File .*/test_", line)):
             found.append(line)
             left -= 1
+            in_message |= line.startswith("node.Failed: ")  # a command's output may follow
     found = found or [line for line in lines if not line.startswith("not run ")][-5:]
     return [line.rstrip("\n")[:400] for line in found[:FAILURE_LINES_MAX]]
 
