@@ -6,7 +6,9 @@ import re
 import time
 
 from application import PASSWORD, Application
-from node import wait_for
+from node import Gone, wait_for
+
+RECONNECT_S = 15  # MinIO's interval
 
 
 class Client(Application):
@@ -34,7 +36,17 @@ class Client(Application):
         wait_for("the bucket is created", lambda: self.signed("PUT", "/notes"))
 
     def write(self, number):
-        self.signed("PUT", f"/notes/{number}", b"%d" % number)
+        """Repeats a write when it is asked to slow down, as S3 clients do. A server that has
+        started before its peers passes its health check, but has too few drives to write to
+        until it looks for them again."""
+        end = time.monotonic() + RECONNECT_S
+        while True:
+            try:
+                return self.signed("PUT", f"/notes/{number}", b"%d" % number)
+            except Gone as e:
+                if "<Code>SlowDownWrite<" not in str(e) or time.monotonic() > end:
+                    raise
+            time.sleep(0.5)
 
     def read(self):
         keys = re.findall(r"<Key>(\d+)", self.signed("GET", "/notes").body.decode())
